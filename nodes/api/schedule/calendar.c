@@ -31,7 +31,6 @@ struct calendar {
     struct bytes stored;            /* struct schedule_event, as they were at the start */
     struct bytes events, out;
     struct holidays holidays;
-    size_t n_events_done, n_zones_done;
     struct zone_use zones[2 * EVENTS_MAX]; /* a restore can exceed the limit */
     size_t n_zones;
 };
@@ -151,26 +150,29 @@ static int add_event(struct calendar *c, const struct schedule_event *e)
     return 0;
 }
 
-/* One event, or after them one of their zones. */
-static bool put_next(struct api_request *req)
+static bool put_events(struct api_request *req, struct calendar *c)
 {
-    struct calendar *c = req->state;
     const struct schedule_event *stored = (const void *)c->stored.data;
-    if (c->n_events_done < c->stored.len / sizeof(*stored)) {
-        return api_check(req, add_event(c, &stored[c->n_events_done++]), "calendar");
+    for (size_t i = 0; i < c->stored.len / sizeof(*stored); i++) {
+        if (!api_check(req, add_event(c, &stored[i]), "calendar") || !api_yield(req)) {
+            return false;
+        }
     }
-    if (c->n_zones_done == c->n_zones) {
-        return false;
-    }
-    const struct zone_use *use = &c->zones[c->n_zones_done++];
-    ical_zone(&c->out, use->name, use->zone, use->first_s - EVENT_WEEK_S,
-              MAX(use->last_s, api_now_ms(req) / 1000) + ZONE_AHEAD_S);
     return true;
 }
 
-static void put_components(struct api_request *req)
+/* Those that the events use. */
+static bool put_zones(struct api_request *req, struct calendar *c)
 {
-    api_old_in_slices(req, put_components, put_next);
+    for (size_t i = 0; i < c->n_zones; i++) {
+        const struct zone_use *use = &c->zones[i];
+        ical_zone(&c->out, use->name, use->zone, use->first_s - EVENT_WEEK_S,
+                  MAX(use->last_s, api_now_ms(req) / 1000) + ZONE_AHEAD_S);
+        if (!api_yield(req)) {
+            return false;
+        }
+    }
+    return true;
 }
 
 /* Takes the memory of `text`. */
@@ -189,9 +191,8 @@ static void respond(struct api_request *req, struct bytes *text)
     http_respond_entity(ex, &entity);
 }
 
-static void finish_calendar(struct api_request *req)
+static void finish_calendar(struct api_request *req, struct calendar *c)
 {
-    struct calendar *c = req->state;
     if (c->events.len == 0) { /* a calendar needs one component */
         ical_zone(&c->out, "UTC", &(const struct zone){0}, 0, 0);
     }
@@ -228,7 +229,7 @@ static void release_calendar(void *data)
 static void reply_calendar(struct api_request *req, struct schedule_reader *reader,
                            const struct schedule_event *only)
 {
-    struct calendar *c = api_own(req, api_old_state(req, sizeof(*c)), release_calendar);
+    struct calendar *c = api_own(req, api_alloc(req, sizeof(*c)), release_calendar);
     if (c == NULL || !api_begin_slices(req)) {
         return;
     }
@@ -249,8 +250,9 @@ static void reply_calendar(struct api_request *req, struct schedule_reader *read
     int rc = only != NULL ? keep_event(c, only)
                           : events_each(req->views, req->name, keep_if_readable, c);
     c->reader = NULL;
-    (void)api_check(req, rc, "calendar");
-    API_STEPS(req, put_components, finish_calendar);
+    if (api_check(req, rc, "calendar") && put_events(req, c) && put_zones(req, c)) {
+        finish_calendar(req, c);
+    }
 }
 
 static void get_calendar(struct api_request *req)
@@ -336,8 +338,9 @@ static void get_address(struct api_request *req)
         return;
     }
     req->user = holder.identity.user;
-    API_STEPS(req, reply_address);
-    session_catch_up(req, holder.identity.user.name); /* the password may just have changed */
+    if (session_catch_up(req, req->user.name)) { /* the password may just have changed */
+        reply_address(req);
+    }
 }
 
 /* The router leaves the check of the right to this row. */

@@ -302,7 +302,7 @@ static void put_audience(struct api_request *req, const struct schedule_event *e
     }
 }
 
-void schedule_submit_event(struct api_request *req, const struct schedule_event *e)
+void schedule_start_submit_event(struct api_request *req, const struct schedule_event *e)
 {
     char name[PRIVATE_NAME_MAX + 1];
     char times[EVENT_TIMES_SIZE];
@@ -330,23 +330,23 @@ void schedule_submit_event(struct api_request *req, const struct schedule_event 
     m.changes = e->changes;
     put_audience(req, e, &periods, &m);
     event_record_name(e->channel, e->id, name);
-    api_old_submit(req, "event", VIEW_PRIVATE, name, &m.base, 0);
+    api_start_submit(req, "event", VIEW_PRIVATE, name, &m.base, 0);
 }
 
-static void store(struct api_request *req)
+static void store(struct api_request *req, struct schedule_event *e)
 {
-    struct schedule_event *e = req->state;
     e->changed_ms = api_now_ms(req);
     api_prepare(req, 200, event_json(req, e));
-    schedule_submit_event(req, e);
+    schedule_start_submit_event(req, e);
+    api_await(req, "record");
 }
 
 /* Its reminders end when their task finds no event. */
-static int erase_event(void *req, const struct schedule_event *e)
+static int start_erase_event(void *req, const struct schedule_event *e)
 {
     char name[PRIVATE_NAME_MAX + 1];
     event_record_name(e->channel, e->id, name);
-    api_old_erase_private(req, PRIVATE_BODY(EVENT), name);
+    api_start_erase_private(req, PRIVATE_BODY(EVENT), name);
     return 0;
 }
 
@@ -356,24 +356,38 @@ static int list_or_erase(void *data, const struct schedule_event *e)
     /* The zone hardly matters. */
     int64_t end_ms = (event_local_s(e, event_last_day(e)) * 1000) + event_duration_ms(e);
     if (end_ms < api_now_ms(l->req) - KEPT_MS) {
-        return erase_event(l->req, e);
+        return start_erase_event(l->req, e);
     }
     return json_array_append_new(l->list, id_json(e->id)) == 0 ? 0 : WEIR_ENOMEM;
 }
 
-static void add_event(struct api_request *req)
+/* The audience may have changed at another node a moment ago, or a recording may have ended. */
+static bool catch_up_with_channel(struct api_request *req)
 {
-    struct schedule_event *e = api_old_state(req, sizeof(*e));
-    struct listing ids = {.req = req, .list = api_own_json(req, json_array())};
+    api_start_catch_up(req, VIEW_ACCOUNTS, req->name);
+    if (json_array_size(json_object_get(req->body, "recordings")) > 0) {
+        api_start_catch_up(req, VIEW_LIFECYCLE, req->name);
+    }
+    return api_await(req, "views");
+}
+
+static void post_event(struct api_request *req)
+{
+    struct schedule_event e = {0};
     char id[ENDPOINT_ID_SIZE];
-    if (e == NULL || !api_find_channel(req, NULL) || !read_members(req, e) ||
-        !api_check(req, events_each(req->views, req->name, list_or_erase, &ids), "schedule")) {
+    if (!catch_up_with_channel(req) || !api_find_channel(req, NULL) || !read_members(req, &e)) {
         return;
     }
-    e->id = env_random_u64(req->node->env) | 1;
-    (void)snprintf(id, sizeof(id), "%016" PRIx64, e->id);
-    API_STEPS(req, store);
-    api_old_limit_count(req, LIMIT_EVENTS, req->name, id, ids.list, EVENTS_MAX);
+    struct listing ids = {.req = req, .list = api_own_json(req, json_array())};
+    if (!api_check(req, events_each(req->views, req->name, list_or_erase, &ids), "schedule")) {
+        return;
+    }
+    e.id = env_random_u64(req->node->env) | 1;
+    (void)snprintf(id, sizeof(id), "%016" PRIx64, e.id);
+    /* This also waits until the old events are erased. */
+    if (api_limit_count(req, LIMIT_EVENTS, req->name, id, ids.list, EVENTS_MAX)) {
+        store(req, &e);
+    }
 }
 
 static int64_t next_start_ms(struct api_request *req, const struct schedule_event *e)
@@ -383,57 +397,44 @@ static int64_t next_start_ms(struct api_request *req, const struct schedule_even
 }
 
 /* Each move can send all reminders again, so moves have a low limit. */
-static void replace_event(struct api_request *req)
-{
-    struct schedule_event *e = api_old_state(req, sizeof(*e));
-    char name[PRIVATE_NAME_MAX + 1];
-    if (e == NULL || !schedule_find_event(req, e)) {
-        return;
-    }
-    int64_t former_ms = next_start_ms(req, e);
-    if (!read_members(req, e)) {
-        return;
-    }
-    e->changes++;
-    API_STEPS(req, store);
-    if (next_start_ms(req, e) != former_ms) {
-        event_record_name(e->channel, e->id, name);
-        api_old_limit_rate(req, LIMIT_EVENT_MOVES, name, NULL);
-    }
-}
-
-/* The audience may have changed at another node a moment ago, or a recording may have ended. */
-static void catch_up_with_channel(struct api_request *req)
-{
-    api_old_catch_up(req, VIEW_ACCOUNTS, req->name);
-    if (json_array_size(json_object_get(req->body, "recordings")) > 0) {
-        api_old_catch_up(req, VIEW_LIFECYCLE, req->name);
-    }
-}
-
-static void post_event(struct api_request *req)
-{
-    API_STEPS(req, catch_up_with_channel, add_event);
-}
-
 static void put_event(struct api_request *req)
 {
-    API_STEPS(req, catch_up_with_channel, replace_event);
+    struct schedule_event e = {0};
+    char name[PRIVATE_NAME_MAX + 1];
+    if (!catch_up_with_channel(req) || !schedule_find_event(req, &e)) {
+        return;
+    }
+    int64_t former_ms = next_start_ms(req, &e);
+    if (!read_members(req, &e)) {
+        return;
+    }
+    e.changes++;
+    if (next_start_ms(req, &e) != former_ms) {
+        event_record_name(e.channel, e.id, name);
+        if (!api_limit_rate(req, LIMIT_EVENT_MOVES, name, NULL)) {
+            return;
+        }
+    }
+    store(req, &e);
 }
 
 static void delete_event(struct api_request *req)
 {
     struct schedule_event e;
-    if (schedule_find_event(req, &e)) {
-        api_prepare(req, 200, json_pack("{s:s, s:b}", "id", req->id, "deleted", 1));
-        api_old_limit_release(req, LIMIT_EVENTS, req->name, req->id);
-        (void)erase_event(req, &e);
+    if (!schedule_find_event(req, &e)) {
+        return;
+    }
+    api_start_limit_release(req, LIMIT_EVENTS, req->name, req->id);
+    (void)start_erase_event(req, &e);
+    if (api_await(req, "records")) {
+        api_reply(req, 200, json_pack("{s:s, s:b}", "id", req->id, "deleted", 1));
     }
 }
 
-void schedule_erase(struct api_request *req)
+bool schedule_erase(struct api_request *req)
 {
-    (void)api_check(req, events_each(req->views, req->name, erase_event, req), "schedule");
+    (void)api_check(req, events_each(req->views, req->name, start_erase_event, req), "schedule");
+    return api_await(req, "records");
 }
 
 static const struct field event_fields[] = {

@@ -26,11 +26,12 @@ json_t *holidays_export(struct api_request *req)
     return holidays_json(&holidays);
 }
 
-void holidays_erase(struct api_request *req)
+bool holidays_erase(struct api_request *req)
 {
-    if (api_private(req, PRIVATE_BODY(HOLIDAYS), req->name) != NULL) {
-        api_old_erase_private(req, PRIVATE_BODY(HOLIDAYS), req->name);
+    if (api_private(req, PRIVATE_BODY(HOLIDAYS), req->name) == NULL) {
+        return !req->answered;
     }
+    return api_erase_private(req, PRIVATE_BODY(HOLIDAYS), req->name);
 }
 
 static int by_text(const void *a, const void *b)
@@ -80,8 +81,9 @@ static void put_holidays(struct api_request *req)
     m.ranges = texts;
     m.changed_ms = api_now_ms(req);
     m.changes = holidays.changes + 1;
-    api_prepare(req, 200, json_pack("{s:o}", "holidays", holidays_json(&holidays)));
-    api_old_submit(req, "holidays", VIEW_PRIVATE, req->name, &m.base, 0);
+    if (api_submit(req, "holidays", VIEW_PRIVATE, req->name, &m.base, 0)) {
+        api_reply(req, 200, json_pack("{s:o}", "holidays", holidays_json(&holidays)));
+    }
 }
 
 const struct endpoint api_holidays[] = {

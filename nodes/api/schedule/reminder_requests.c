@@ -56,7 +56,7 @@ static void store(struct api_request *req)
     m.channel = req->name;
     m.created_ms = api_now_ms(req);
     event_record_name(req->user.name, node_id_parse(req->id), name);
-    api_old_submit(req, "reminder", VIEW_PRIVATE, name, &m.base, 0);
+    api_submit(req, "reminder", VIEW_PRIVATE, name, &m.base, 0);
 }
 
 static void put_reminder(struct api_request *req)
@@ -78,9 +78,9 @@ static void put_reminder(struct api_request *req)
         api_error(req, 409, "event_begun", "this event has begun already");
     }
     const json_t *present = api_own_json(req, reminders_of(req, req->user.name));
-    if (!req->answered) {
-        API_STEPS(req, store);
-        api_old_limit_count(req, LIMIT_REMINDERS, req->user.name, req->id, present, REMINDERS_MAX);
+    if (!req->answered &&
+        api_limit_count(req, LIMIT_REMINDERS, req->user.name, req->id, present, REMINDERS_MAX)) {
+        store(req);
     }
 }
 
@@ -93,8 +93,9 @@ static void delete_reminder(struct api_request *req)
     event_record_name(req->user.name, node_id_parse(req->id), name);
     prepare_answer(req, false);
     if (api_private(req, PRIVATE_BODY(REMINDER), name) != NULL) {
-        api_old_limit_release(req, LIMIT_REMINDERS, req->user.name, req->id);
-        api_old_erase_private(req, PRIVATE_BODY(REMINDER), name);
+        api_start_limit_release(req, LIMIT_REMINDERS, req->user.name, req->id);
+        api_start_erase_private(req, PRIVATE_BODY(REMINDER), name);
+        api_await(req, "records");
     }
 }
 
@@ -105,11 +106,11 @@ json_t *reminders_export(struct api_request *req)
 
 static int erase_record(void *req, const Weir__PrivateRecord *record)
 {
-    api_old_erase_private(req, record->body_case, record->name);
+    api_start_erase_private(req, record->body_case, record->name);
     return 0;
 }
 
-void reminders_erase(struct api_request *req)
+bool reminders_erase(struct api_request *req)
 {
     const char *user = req->user.name;
     int rc = private_each_of(req->views, PRIVATE_BODY(REMINDER), user, erase_record, req);
@@ -117,6 +118,7 @@ void reminders_erase(struct api_request *req)
         rc = private_each_of(req->views, PRIVATE_BODY(REMINDED), user, erase_record, req);
     }
     (void)api_check(req, rc, "reminders");
+    return api_await(req, "records");
 }
 
 const struct endpoint api_reminders[] = {

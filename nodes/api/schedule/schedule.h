@@ -11,8 +11,8 @@ bool schedule_find_event(struct api_request *req, struct schedule_event *ret_eve
 /* NULL: this node lacks it, and the request was answered. */
 const struct zone *schedule_zone_of(struct api_request *req, const struct schedule_event *event);
 
-/* Writes the event as it is. */
-void schedule_submit_event(struct api_request *req, const struct schedule_event *event);
+/* api_start_submit for the event as it is. */
+void schedule_start_submit_event(struct api_request *req, const struct schedule_event *event);
 
 /* With the times at which it runs now or next, or has last run. NULL: out of memory, or the request
  * was answered. */
@@ -24,7 +24,7 @@ json_t *schedule_times_json(const struct schedule_event *event, const struct zon
 
 /* holidays.c. Those of req->name; also for owned.h. */
 json_t *holidays_export(struct api_request *req);
-void holidays_erase(struct api_request *req);
+bool holidays_erase(struct api_request *req);
 
 /* rerun.c. Replaces the event's recordings with those of the request, which it may answer. Returns
  * the minutes that an event needs to play them once. */
@@ -34,8 +34,8 @@ json_t *rerun_json(const struct schedule_event *event, bool is_for_team);
 
 /* For owned.h: the events of req->name, and the reminders of req->user. */
 json_t *schedule_export(struct api_request *req);
-void schedule_erase(struct api_request *req);
+bool schedule_erase(struct api_request *req);
 json_t *reminders_export(struct api_request *req);
-void reminders_erase(struct api_request *req);
+bool reminders_erase(struct api_request *req);
 
 #endif

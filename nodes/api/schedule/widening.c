@@ -53,18 +53,19 @@ static int hold_back(void *data, const struct schedule_event *stored)
     if (stored->is_for_channel && !has_event(h->except, stored->id)) {
         struct schedule_event event = *stored;
         event.is_for_channel = false;
-        schedule_submit_event(h->req, &event);
+        schedule_start_submit_event(h->req, &event);
     }
     return 0;
 }
 
-void schedule_hold_back(struct api_request *req, const struct announced_events *except)
+bool schedule_hold_back(struct api_request *req, const struct announced_events *except)
 {
     struct holding h = {req, except};
     (void)api_check(req, events_each(req->views, req->name, hold_back, &h), "schedule");
+    return api_await(req, "records");
 }
 
-void schedule_announce(struct api_request *req, const struct announced_events *events)
+bool schedule_announce(struct api_request *req, const struct announced_events *events)
 {
     struct schedule_reader anybody;
     int64_t present_ms = 0;
@@ -76,7 +77,8 @@ void schedule_announce(struct api_request *req, const struct announced_events *e
         if (rc != WEIR_ENOTFOUND && api_check(req, rc, "schedule") &&
             schedule_visibility_of(&anybody, &event) == EVENT_FOR_EARLIER) {
             event.periods = (struct event_periods){1, {present_ms}};
-            schedule_submit_event(req, &event);
+            schedule_start_submit_event(req, &event);
         }
     }
+    return api_await(req, "records");
 }

@@ -1,5 +1,5 @@
 /* What happens to the events of the channel NAME when more people may watch. Functions that write
- * let the next step run when that is stored. Loop thread. */
+ * wait until that is stored, and return false if the request is answered. Loop thread. */
 #ifndef NODES_API_SCHEDULE_WIDENING_H
 #define NODES_API_SCHEDULE_WIDENING_H
 
@@ -16,8 +16,8 @@ bool schedule_find_announced(struct api_request *req, struct announced_events *r
 
 /* Before the whole channel opens for new video. Its events stop being for the whole channel, so
  * that they keep its former audience with their period. */
-void schedule_hold_back(struct api_request *req, const struct announced_events *except);
+bool schedule_hold_back(struct api_request *req, const struct announced_events *except);
 /* After a change. Gives these events the present live audience. */
-void schedule_announce(struct api_request *req, const struct announced_events *events);
+bool schedule_announce(struct api_request *req, const struct announced_events *events);
 
 #endif
