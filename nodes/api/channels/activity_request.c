@@ -17,11 +17,9 @@ struct search {
     struct api_request *req;
     struct account_channel channel;
     struct activity activity;
-    struct weir_consumer *consumer; /* of `partition`; NULL: none */
-    uint32_t partition;
-    int64_t end;   /* offset at which it is done */
-    int status;    /* of that partition */
-    bool is_short; /* it was trimmed within the searched records */
+    struct weir_consumer *consumer; /* of one partition; NULL: none */
+    int64_t end;                    /* offset at which it is done */
+    int status;                     /* of that partition */
     char title[ACCOUNT_TITLE_MAX + 1];
 };
 
@@ -166,42 +164,49 @@ static void on_failed(void *data, struct weir_consumer *c, int status, const cha
     partition_done(data, status);
 }
 
-static void read_partition(struct api_request *req)
+/* Sets s->status. False: the request is answered. */
+static bool read_records(struct search *s, uint32_t partition, bool from_start)
 {
-    struct search *s = req->state;
+    struct api_request *req = s->req;
     const struct weir_consumer_events events = {
         .data = s, .records = on_records, .failed = on_failed, .caught_up = on_caught_up};
-    s->is_short = s->status == WEIR_ERANGE && !s->is_short;
-    if (s->is_short) {
-        s->partition--; /* again, from its start */
-    } else if (!api_check(req, s->status, "activity")) {
-        return;
-    }
-    if (s->partition == views_partitions(req->views, VIEW_ACCOUNTS)) {
-        reply(s);
-        return;
-    }
-    s->end = views_offset(req->views, VIEW_ACCOUNTS, s->partition);
+    s->end = views_offset(req->views, VIEW_ACCOUNTS, partition);
     s->status = WEIR_EUNAVAILABLE; /* unless it is read in time */
     int64_t from =
-        s->end > RECORDS_SEARCHED && !s->is_short ? s->end - RECORDS_SEARCHED : WEIR_OFFSET_BEGIN;
-    (void)api_check(req,
-                    weir_consume(req->node->client, view_topic_names[VIEW_ACCOUNTS], s->partition++,
-                                 from, &events, &s->consumer, NULL),
-                    "activity");
-    API_STEPS(req, read_partition);
-    api_old_sleep(req, TIMEOUT_US);
+        s->end > RECORDS_SEARCHED && !from_start ? s->end - RECORDS_SEARCHED : WEIR_OFFSET_BEGIN;
+    int rc = weir_consume(req->node->client, view_topic_names[VIEW_ACCOUNTS], partition, from,
+                          &events, &s->consumer, NULL);
+    return api_check(req, rc, "activity") && api_sleep(req, TIMEOUT_US);
+}
+
+static bool read_partition(struct search *s, uint32_t partition)
+{
+    if (!read_records(s, partition, false)) {
+        return false;
+    }
+    const bool is_trimmed = s->status == WEIR_ERANGE; /* within the searched records */
+    if (is_trimmed && !read_records(s, partition, true)) {
+        return false;
+    }
+    return api_check(s->req, s->status, "activity");
 }
 
 void activity_get(struct api_request *req)
 {
-    struct search *s = api_own(req, api_old_state(req, sizeof(*s)), stop_reading);
+    struct search *s = api_own(req, api_alloc(req, sizeof(*s)), stop_reading);
     if (s == NULL ||
         !api_check(req, accounts_channel(req->views, req->name, &s->channel), "activity")) {
         return;
     }
     s->req = req;
     s->activity.since_ms = api_now_ms(req) - ACTIVITY_DAY_MS;
-    s->status = activity_from_views(req->views, &s->channel, &s->activity);
-    read_partition(req);
+    if (!api_check(req, activity_from_views(req->views, &s->channel, &s->activity), "activity")) {
+        return;
+    }
+    for (uint32_t i = 0; i < views_partitions(req->views, VIEW_ACCOUNTS); i++) {
+        if (!read_partition(s, i)) {
+            return;
+        }
+    }
+    reply(s);
 }

@@ -12,7 +12,7 @@
 #include "views/accounts/standing.h"
 #include "views/text.h"
 
-static void store(struct api_request *req, const char *address)
+static bool store(struct api_request *req, const char *address)
 {
     struct setting_value value = {0};
     struct setting_record record;
@@ -20,38 +20,27 @@ static void store(struct api_request *req, const char *address)
         text_copy(value.text, sizeof(value.text), address);
     }
     channel_setting_record(&channel_address_setting, req->name, &value, &record);
-    api_old_submit(req, "address", VIEW_PRIVATE, record.name, &record.body.base, 0);
+    return api_submit(req, "address", VIEW_PRIVATE, record.name, &record.body.base, 0);
 }
 
-/* --- Steps; the wanted address is req->state --- */
+/* --- Changing --- */
 
-static void use_address(struct api_request *req)
+static void refuse_taken(struct api_request *req, const char *address)
 {
-    staff_record(req, "set_address", "", req->name, req->state);
-    store(req, req->state);
+    api_field_error(req, "address", 409, "exists", "the name %s is taken", address);
 }
 
-static void refuse_taken(struct api_request *req)
-{
-    api_field_error(req, "address", 409, "exists", "the name %s is taken",
-                    (const char *)req->state);
-}
-
-static void check_claimed(struct api_request *req)
-{
-    if (req->verdict == VERDICT_EXISTS) {
-        refuse_taken(req);
-    }
-}
-
-static void claim_address(struct api_request *req)
+static bool claim_address(struct api_request *req, char *address)
 {
     Weir__AddressClaim m = WEIR__ADDRESS_CLAIM__INIT;
-    m.address = req->state;
+    m.address = address;
     m.channel = req->name;
-    API_STEPS(req, check_claimed);
-    api_old_submit(req, "address", VIEW_ACCOUNTS, m.address, &m.base,
-                   ACCEPT(DUPLICATE) | ACCEPT(EXISTS));
+    if (api_submit(req, "address", VIEW_ACCOUNTS, address, &m.base,
+                   ACCEPT(DUPLICATE) | ACCEPT(EXISTS)) &&
+        req->verdict == VERDICT_EXISTS) {
+        refuse_taken(req, address);
+    }
+    return !req->answered;
 }
 
 /* As for a new channel, the name of a user is only for that user. */
@@ -66,30 +55,34 @@ static bool is_name_of_another(struct views *views, const char *address, const c
 }
 
 /* A taken name must not count against the limit. */
-static void claim_if_free(struct api_request *req)
+static bool claim_if_free(struct api_request *req, char *address)
 {
-    const char *address = req->state;
     struct account_channel channel;
     char holder[NAME_LEN_MAX + 1] = "";
+    if (!api_catch_up(req, VIEW_ACCOUNTS, address) || !api_find_channel(req, &channel)) {
+        return false;
+    }
     bool is_claimed = accounts_address(req->views, address, holder) == 0;
-    if (!api_find_channel(req, &channel) || strcmp(holder, req->name) == 0) {
-        return;
+    if (strcmp(holder, req->name) == 0) {
+        return true;
     }
     if (is_claimed || is_name_of_another(req->views, address, channel.owner)) {
-        refuse_taken(req);
-    } else if (api_name_is_reserved(address)) {
+        refuse_taken(req, address);
+        return false;
+    }
+    if (api_name_is_reserved(address)) {
         api_field_error(req, "address", 400, "reserved",
                         "/%s is an address of this site; choose another name", address);
-    } else if (api_require_rules(req, VIEW_ACCOUNTS, address, ADDRESS_RULES)) {
-        API_STEPS(req, claim_address);
-        api_old_limit_rate(req, LIMIT_ADDRESSES, req->name, address);
+        return false;
     }
+    return api_require_rules(req, VIEW_ACCOUNTS, address, ADDRESS_RULES) &&
+           api_limit_rate(req, LIMIT_ADDRESSES, req->name, address) && claim_address(req, address);
 }
 
 static void put_address(struct api_request *req)
 {
-    char *address = api_old_state(req, NAME_LEN_MAX + 1);
-    if (address == NULL || !api_find_channel(req, NULL)) {
+    char address[NAME_LEN_MAX + 1] = "";
+    if (!api_find_channel(req, NULL)) {
         return;
     }
     api_name_parse(api_text(req, "address"), address);
@@ -99,11 +92,12 @@ static void put_address(struct api_request *req)
     if (!api_require_rules(req, VIEW_PRIVATE, "", ADDRESS_RULES)) {
         return;
     }
-    api_prepare(req, 200, json_pack("{s:s, s:s}", "channel", req->name, "address", address));
-    API_STEPS(req, use_address);
-    if (strcmp(address, req->name) != 0) {
-        API_STEPS(req, claim_if_free);
-        api_old_catch_up(req, VIEW_ACCOUNTS, address);
+    if (strcmp(address, req->name) != 0 && !claim_if_free(req, address)) {
+        return;
+    }
+    staff_start_record(req, "set_address", "", req->name, address);
+    if (store(req, address)) {
+        api_reply(req, 200, json_pack("{s:s, s:s}", "channel", req->name, "address", address));
     }
 }
 
@@ -126,13 +120,14 @@ json_t *channel_export_address(struct api_request *req)
     return json_string(address);
 }
 
-void channel_erase_address(struct api_request *req)
+bool channel_erase_address(struct api_request *req)
 {
     char address[NAME_LEN_MAX + 1];
     channel_address(req->node, req->name, address);
     if (strcmp(address, req->name) != 0) {
-        store(req, req->name);
+        return store(req, req->name);
     }
+    return !req->answered;
 }
 
 const struct endpoint api_address[] = {

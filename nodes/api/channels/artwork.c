@@ -1,5 +1,5 @@
 /* A channel's avatar, banner and offline picture. They are in the topic `private`, so that they
- * can be erased. The steps are about the kind req->id. */
+ * can be erased. req->id is the kind. */
 #include "media/image/artwork.h"
 
 #include <string.h>
@@ -54,55 +54,57 @@ static void reply_artwork(struct api_request *req)
     api_reply(req, 200, json_pack("{s:o}", "artwork", channel_export_artwork(req)));
 }
 
-static void store_picture(struct api_request *req)
+static bool store_picture(struct api_request *req, ProtobufCBinaryData webp)
 {
-    const struct conversion *c = req->state;
     char name[PRIVATE_NAME_MAX + 1];
     Weir__PrivateArtwork m = WEIR__PRIVATE_ARTWORK__INIT;
     channel_artwork_name(req->name, req->id, name);
-    m.webp = c->result;
+    m.webp = webp;
     m.version = (uint32_t)env_random_u64(req->node->env);
-    api_old_submit(req, "picture", VIEW_PRIVATE, name, &m.base, 0);
+    return api_submit(req, "picture", VIEW_PRIVATE, name, &m.base, 0);
 }
 
 static void put_picture(struct api_request *req)
 {
     const struct artwork_kind *kind = find_kind(req);
-    if (kind != NULL && api_require_rules(req, VIEW_PRIVATE, "", kind->rules)) {
-        API_STEPS(req, store_picture, reply_artwork);
-        conversion_start(req, &kind->conversion);
+    ProtobufCBinaryData webp;
+    if (kind != NULL && api_require_rules(req, VIEW_PRIVATE, "", kind->rules) &&
+        conversion_start(req, &kind->conversion, &webp) && store_picture(req, webp)) {
+        reply_artwork(req);
     }
 }
 
-static void erase_kind(struct api_request *req, const char *kind)
+static void start_erase(struct api_request *req, const char *kind)
 {
     char name[PRIVATE_NAME_MAX + 1];
     channel_artwork_name(req->name, kind, name);
     if (api_private(req, PRIVATE_BODY(ARTWORK), name) != NULL) {
-        api_old_erase_private(req, PRIVATE_BODY(ARTWORK), name);
+        api_start_erase_private(req, PRIVATE_BODY(ARTWORK), name);
     }
-}
-
-static void erase_picture(struct api_request *req)
-{
-    erase_kind(req, req->id);
 }
 
 static void delete_picture(struct api_request *req)
 {
     const struct artwork_kind *kind = find_kind(req);
-    if (kind != NULL) {
-        staff_record(req, kind->removal, "", req->name, "");
-        API_STEPS(req, erase_picture, reply_artwork);
-        api_old_catch_up(req, VIEW_PRIVATE, NULL); /* another node may just have stored it */
+    if (kind == NULL) {
+        return;
+    }
+    staff_start_record(req, kind->removal, "", req->name, "");
+    if (!api_catch_up(req, VIEW_PRIVATE, NULL)) { /* another node may just have stored it */
+        return;
+    }
+    start_erase(req, req->id);
+    if (api_await(req, "record")) {
+        reply_artwork(req);
     }
 }
 
-void channel_erase_artwork(struct api_request *req)
+bool channel_erase_artwork(struct api_request *req)
 {
     for (const char *const *kind = channel_artwork_kinds; *kind != NULL; kind++) {
-        erase_kind(req, *kind);
+        start_erase(req, *kind);
     }
+    return api_await(req, "record");
 }
 
 static void get_picture(struct api_request *req)

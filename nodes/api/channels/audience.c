@@ -198,11 +198,6 @@ static void get_audience(struct api_request *req)
     reply_audience(req, false);
 }
 
-static void reply_changed(struct api_request *req)
-{
-    reply_audience(req, audience_has_split(req));
-}
-
 struct change {
     Weir__AudienceSet record;
     char *guests[AUDIENCE_GUESTS_MAX];
@@ -323,19 +318,34 @@ static bool read_publication(struct api_request *req, const struct account_audie
     return !req->answered;
 }
 
-static void change_audience(struct api_request *req)
+/* The guests may have signed up at another node a moment ago. */
+static bool catch_up_with_guests_and_broadcasts(struct api_request *req)
+{
+    return api_catch_up(req, VIEW_ACCOUNTS, NULL) && api_catch_up(req, VIEW_LIFECYCLE, req->name);
+}
+
+static void put_audience(struct api_request *req)
 {
     struct account_audience old;
+    bool has_split = false;
+    if (!catch_up_with_guests_and_broadcasts(req)) {
+        return;
+    }
     Weir__AudienceSet *record = read_change(req, req->id, &old);
-    if (record != NULL && (req->id[0] == '\0' || read_publication(req, &old, record))) {
-        API_STEPS(req, reply_changed);
-        audience_submit(req, target_of(req->id), &old, record);
+    if (record == NULL || (req->id[0] != '\0' && !read_publication(req, &old, record))) {
+        return;
+    }
+    if (audience_submit(req, target_of(req->id), &old, record, &has_split)) {
+        reply_audience(req, has_split);
     }
 }
 
-static void preview_change(struct api_request *req)
+static void post_preview(struct api_request *req)
 {
     struct account_audience old;
+    if (!api_within_budget(req) || !catch_up_with_guests_and_broadcasts(req)) {
+        return;
+    }
     const char *id = api_text(req, "broadcast");
     Weir__AudienceSet *record = read_change(req, id, &old);
     if (record != NULL) {
@@ -343,32 +353,11 @@ static void preview_change(struct api_request *req)
     }
 }
 
-static void catch_up_with_broadcasts(struct api_request *req)
-{
-    api_old_catch_up(req, VIEW_LIFECYCLE, req->name);
-}
-
-/* The guests may have signed up at another node a moment ago. */
-static void put_audience(struct api_request *req)
-{
-    API_STEPS(req, catch_up_with_broadcasts, change_audience);
-    api_old_catch_up(req, VIEW_ACCOUNTS, NULL);
-}
-
-static void post_preview(struct api_request *req)
-{
-    if (api_within_budget(req)) {
-        API_STEPS(req, catch_up_with_broadcasts, preview_change);
-        api_old_catch_up(req, VIEW_ACCOUNTS, NULL);
-    }
-}
-
 /* --- Many recordings --- */
 
-static void change_item(struct api_request *req, struct bulk_item *item)
+static void change_item(struct api_request *req, struct bulk_item *item, const void *model)
 {
-    const struct bulk *bulk = req->state;
-    Weir__AudienceSet m = *(const Weir__AudienceSet *)bulk->data;
+    Weir__AudienceSet m = *(const Weir__AudienceSet *)model;
     struct lifecycle_broadcast b;
     struct account_audience old;
     if (!bulk_find_ended(req, item, &b)) {
@@ -377,32 +366,28 @@ static void change_item(struct api_request *req, struct bulk_item *item)
     m.broadcast = item->id;
     item->result = accounts_broadcast_audience(req->views, req->name, b.id, b.started_ms, &old);
     if (item->result == 0 && read_publication(req, &old, &m)) {
-        api_old_submit_noted(req, VIEW_ACCOUNTS, req->name, &m.base, &item->result);
+        api_start_submit_noted(req, VIEW_ACCOUNTS, req->name, &m.base, &item->result);
     }
 }
 
 /* All get exactly this audience, so none keeps its former guests, groups or tier. */
-static void change_many(struct api_request *req)
+static void put_bulk_audience(struct api_request *req)
 {
     const struct account_audience none = {.tier = 1};
+    if (!catch_up_with_guests_and_broadcasts(req)) {
+        return;
+    }
     struct bulk *bulk = bulk_read(req);
     Weir__AudienceSet *model = read_choice(req, "", &none);
     (void)api_flag(req, "publish", false);
-    if (bulk == NULL || model == NULL || req->answered) {
+    if (bulk == NULL || model == NULL || req->answered || !bulk_limit(req, bulk)) {
         return;
     }
-    bulk->data = model;
-    bulk_run(req, change_item);
-    if (model->n_guests > 0) {
-        budget_charge_text(req, bulk->n * weir__audience_set__get_packed_size(model));
+    if (model->n_guests > 0 &&
+        !budget_charge_text(req, bulk->n * weir__audience_set__get_packed_size(model))) {
+        return;
     }
-    API_STEPS(req, bulk_limit);
-}
-
-static void put_bulk_audience(struct api_request *req)
-{
-    API_STEPS(req, catch_up_with_broadcasts, change_many);
-    api_old_catch_up(req, VIEW_ACCOUNTS, NULL);
+    bulk_run(req, bulk, change_item, model);
 }
 
 /* --- The whole site --- */
@@ -419,9 +404,9 @@ static void put_site_audience(struct api_request *req)
     Weir__AudienceSet m = WEIR__AUDIENCE_SET__INIT;
     m.level = api_flag(req, "private", true) ? AUDIENCE_USERS : AUDIENCE_PUBLIC;
     m.tier = 1;
-    if (api_require_rules(req, VIEW_ACCOUNTS, AUDIENCE_SITE_KEY, AUDIENCE_RULES)) {
-        API_STEPS(req, get_site_audience);
-        api_old_submit(req, "site", VIEW_ACCOUNTS, AUDIENCE_SITE_KEY, &m.base, 0);
+    if (api_require_rules(req, VIEW_ACCOUNTS, AUDIENCE_SITE_KEY, AUDIENCE_RULES) &&
+        api_submit(req, "site", VIEW_ACCOUNTS, AUDIENCE_SITE_KEY, &m.base, 0)) {
+        get_site_audience(req);
     }
 }
 

@@ -8,8 +8,9 @@
 #define AUDIENCE_PASSWORD_MAX 200
 
 /* Tickets for viewers, and signed addresses (tickets.c). */
-/* A step after a transfer. Ends the signed URLs that older fold rules leave valid. */
-void channel_end_first_addresses(struct api_request *req);
+/* After a transfer, ends the signed URLs that older fold rules leave valid. False: the request was
+ * answered. */
+bool channel_end_first_addresses(struct api_request *req);
 /* The epoch of the channel's password if the request's ticket has it; else 0. */
 uint64_t channel_password_at_hand(struct api_request *req);
 /* The same for the password of the live audience. */
@@ -21,9 +22,9 @@ bool audience_hash_password(struct api_request *req, const char *password, const
 
 /* Of the channel NAME and its broadcasts, without passwords. */
 json_t *channel_audience_json(struct api_request *req);
-/* A step. Refuses a user who acts in a channel without the right to watch it. */
+/* Refuses a user who acts in a channel without the right to watch it. */
 void channel_require_watcher(struct api_request *req);
-/* The same for a broadcast or WATCH_LIVE, after that step. False: the request was answered. */
+/* The same for a broadcast or WATCH_LIVE, after that check. False: the request was answered. */
 bool channel_require_broadcast(struct api_request *req, uint64_t broadcast);
 
 /* A channel's title, category and tags are those of its live broadcast. For a row for anyone. */

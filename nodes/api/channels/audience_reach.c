@@ -28,11 +28,9 @@ struct reach {
     struct boundary boundary;
     int64_t since_ms; /* the change is for broadcasts that start then or later */
     bool releases;    /* as in AudienceKeep */
-    char after[AUDIENCE_SCOPE_SIZE];
     bool has_split;
     /* While the running show is narrowed, `record` is that of one part. */
     Weir__AudienceSet *requested;
-    struct show_part *parts;         /* that are still to be written */
     const struct show_part *written; /* the latest one; NULL: none */
     struct announced_events events;  /* that follow the change */
 };
@@ -41,7 +39,7 @@ struct reach {
 static struct reach *reach_new(struct api_request *req, const struct account_audience *old,
                                Weir__AudienceSet *record)
 {
-    struct reach *r = api_old_state(req, sizeof(*r));
+    struct reach *r = api_alloc(req, sizeof(*r));
     if (r == NULL ||
         !api_check(req, accounts_audience_rule(req->views, old, &r->old), "audience")) {
         return NULL;
@@ -64,10 +62,9 @@ static bool is_finalized(const struct api_request *req)
     return views_support(req->views, VIEW_ACCOUNTS, req->name, VIEW_RULES_15);
 }
 
-static void submit_record(struct api_request *req)
+static bool submit_record(struct api_request *req, const struct reach *r)
 {
-    const struct reach *r = req->state;
-    api_old_submit(req, "audience", VIEW_ACCOUNTS, req->name, &r->record->base, 0);
+    return api_submit(req, "audience", VIEW_ACCOUNTS, req->name, &r->record->base, 0);
 }
 
 static bool are_alike(const struct audience_rule *a, const struct audience_rule *b)
@@ -82,9 +79,8 @@ static void refuse_overtaken(struct api_request *req)
 }
 
 /* The record was made from the old audience, so it would undo a change since then. */
-static void require_no_other_change(struct api_request *req)
+static bool require_no_other_change(struct api_request *req, const struct reach *r)
 {
-    const struct reach *r = req->state;
     struct account_audience audience;
     struct audience_rule now;
     int rc = r->target == AUDIENCE_OF_LIVE
@@ -98,6 +94,7 @@ static void require_no_other_change(struct api_request *req)
     } else if (!are_alike(&now, &r->old) && !are_alike(&now, &r->next)) {
         refuse_overtaken(req);
     }
+    return !req->answered;
 }
 
 /* --- Where new video begins. Times are those of the topic `lifecycle`. --- */
@@ -122,9 +119,9 @@ static int64_t time_after_all_video(struct api_request *req)
 }
 
 /* Events keep their audience too. */
-static int64_t start_of_new_period(struct api_request *req, const struct lifecycle_channel *live)
+static int64_t start_of_new_period(struct api_request *req, const struct reach *r,
+                                   const struct lifecycle_channel *live)
 {
-    const struct reach *r = req->state;
     if (live != NULL) {
         return live->broadcast.started_ms;
     }
@@ -140,55 +137,67 @@ static int64_t start_of_new_period(struct api_request *req, const struct lifecyc
     return MAX(after_video_ms, of_events_ms + 1);
 }
 
-static void end_idle_stream(struct api_request *req, const struct lifecycle_channel *live)
+static bool end_idle_stream(struct api_request *req, const struct lifecycle_channel *live)
 {
     Weir__BroadcastEnd m = WEIR__BROADCAST_END__INIT;
     m.session_epoch = live->session_epoch;
     m.reason = message_text("timeout");
     m.idle_since_ms = lifecycle_active_ms(live);
     m.waits_for_journal = live->journal.is_open;
-    api_old_submit_settling(req, &m.base, ACCEPT(FENCED) | ACCEPT(NOT_FOUND));
+    return api_submit_settling(req, &m.base, ACCEPT(FENCED) | ACCEPT(NOT_FOUND));
 }
 
-/* Sets since_ms. */
-static void await_boundary(struct api_request *req)
+/* The next step towards the boundary. `live` may be NULL. */
+static enum boundary_step advance_boundary(const struct api_request *req, struct reach *r,
+                                           const struct lifecycle_channel *live)
 {
-    struct reach *r = req->state;
-    const struct lifecycle_channel *live = lifecycle_live(req->views, req->name);
     const int64_t waited_ms = (int64_t)((env_now_ns(req->node->env) - r->began_ns) / 1000000);
     /* A stream is not idle only because its recording lags. */
     const struct lifecycle_channel *published = published_live(req->node, req->name);
     if (live != NULL && published != NULL && published->end_us > live->end_us) {
         r->boundary.idle_since_ms = waited_ms; /* a division publishes nothing meanwhile */
     }
-    const enum boundary_step step = boundary_advance(&r->boundary, published, waited_ms);
-    if (live == NULL || step == BOUNDARY_REACHED) {
-        r->has_split = live != NULL && r->boundary.dividing != 0;
-        r->since_ms = start_of_new_period(req, live);
-        API_STEPS(req, require_no_other_change);
-        api_old_catch_up(req, VIEW_ACCOUNTS, req->name);
-        return;
-    }
+    return boundary_advance(&r->boundary, published, waited_ms);
+}
+
+static bool take_boundary_step(struct api_request *req, const struct reach *r,
+                               enum boundary_step step, const struct lifecycle_channel *live)
+{
     if (step == BOUNDARY_GIVE_UP || !api_is_awaited(req) ||
         !node_serves_channel(req->node, req->name)) {
         api_error(req, 503, "unavailable",
                   "the stream could not be split at a keyframe, so %s; try again, or end the "
                   "broadcast first",
                   r->written != NULL ? "nobody new is admitted" : "its audience is unchanged");
-        return;
+        return false;
     }
     if (!api_require_rules(req, VIEW_LIFECYCLE, req->name, VIEW_RULES_10)) {
-        return;
+        return false;
     }
-    API_STEPS(req, require_no_other_change, await_boundary);
     if (step == BOUNDARY_END_STREAM) {
-        end_idle_stream(req, live);
-        return;
+        return end_idle_stream(req, live);
     }
     if (step == BOUNDARY_DIVIDE) {
         request_division(req->node, live);
     }
-    api_old_sleep(req, POLL_US);
+    return api_sleep(req, POLL_US);
+}
+
+/* Sets since_ms. */
+static bool await_boundary(struct api_request *req, struct reach *r)
+{
+    for (;;) {
+        const struct lifecycle_channel *live = lifecycle_live(req->views, req->name);
+        const enum boundary_step step = advance_boundary(req, r, live);
+        if (live == NULL || step == BOUNDARY_REACHED) {
+            r->has_split = live != NULL && r->boundary.dividing != 0;
+            r->since_ms = start_of_new_period(req, r, live);
+            return api_catch_up(req, VIEW_ACCOUNTS, req->name) && require_no_other_change(req, r);
+        }
+        if (!take_boundary_step(req, r, step, live) || !require_no_other_change(req, r)) {
+            return false;
+        }
+    }
 }
 
 /* --- The live audience --- */
@@ -206,9 +215,9 @@ static bool is_like_newest(const struct reach *r, const struct audience_rule *pe
 }
 
 /* The start of the newest period, or of the earlier ones that pass the test without a gap. */
-static int64_t go_back(struct api_request *req, period_test passes, int64_t limit_ms)
+static int64_t go_back(struct api_request *req, const struct reach *r, period_test passes,
+                       int64_t limit_ms)
 {
-    const struct reach *r = req->state;
     int64_t since_ms = audience_period_start(&r->old.audience);
     const unsigned n_compared = is_finalized(req) ? AUDIENCE_PERIODS_COMPARED : 0;
     for (unsigned i = 0; i < n_compared && since_ms > limit_ms; i++) {
@@ -226,166 +235,167 @@ static int64_t go_back(struct api_request *req, period_test passes, int64_t limi
     return MAX(since_ms, limit_ms);
 }
 
-static void replace_remaining_periods(struct api_request *req)
+static bool replace_remaining_periods(struct api_request *req, const struct reach *r)
 {
-    const struct reach *r = req->state;
     struct account_audience channel;
-    if (api_check(req, accounts_audience(req->views, req->name, &channel), "audience") &&
-        channel.live_since_ms > r->record->since_ms) {
-        API_STEPS(req, submit_record, replace_remaining_periods);
+    while (api_check(req, accounts_audience(req->views, req->name, &channel), "audience") &&
+           channel.live_since_ms > r->record->since_ms) {
+        if (!submit_record(req, r)) {
+            return false;
+        }
     }
+    return !req->answered;
 }
 
-static void apply_since(struct api_request *req, int64_t since_ms)
+static bool apply_since(struct api_request *req, const struct reach *r, int64_t since_ms)
 {
-    const struct reach *r = req->state;
     r->record->since_ms = since_ms;
     r->record->replaces_periods = since_ms < audience_period_start(&r->old.audience);
-    if (r->record->replaces_periods &&
-        api_require_rules(req, VIEW_ACCOUNTS, req->name, VIEW_RULES_15)) {
-        API_STEPS(req, replace_remaining_periods);
+    if (!r->record->replaces_periods) {
+        return submit_record(req, r);
     }
-    submit_record(req);
+    return api_require_rules(req, VIEW_ACCOUNTS, req->name, VIEW_RULES_15) &&
+           submit_record(req, r) && replace_remaining_periods(req, r);
 }
 
 /* A period without video may still have a chat, which new guests must not read. */
-static void begin_period(struct api_request *req)
+static bool begin_period(struct api_request *req, struct reach *r)
 {
-    const struct reach *r = req->state;
+    if (!await_boundary(req, r)) {
+        return false;
+    }
     const struct account_audience *old = &r->old.audience;
     bool needs_own = r->widens && old->level == r->next.audience.level;
-    apply_since(req, MAX(r->since_ms, audience_period_start(old) + (needs_own ? 1 : 0)));
+    return apply_since(req, r, MAX(r->since_ms, audience_period_start(old) + (needs_own ? 1 : 0)));
 }
 
-/* Writes the next part of the show. After the last one, new viewers get a period of their own. */
-static void narrow_show(struct api_request *req)
+/* Sets `old` to the live audience, which must be that of the latest written part. */
+static bool reread_live_audience(struct api_request *req, struct reach *r)
 {
-    struct reach *r = req->state;
-    struct show_part *part = r->parts;
     struct account_audience live;
     if (!api_check(req, accounts_live_audience(req->views, req->name, &live), "audience") ||
         !api_check(req, accounts_audience_rule(req->views, &live, &r->old), "audience")) {
-        return;
+        return false;
     }
     if (r->written != NULL && !are_alike(&r->old, &r->written->rule)) {
         refuse_overtaken(req);
-        return;
     }
-    if (r->written != NULL) { /* later periods inherit the password, so one ticket opens all */
+    return !req->answered;
+}
+
+/* Writes the parts of the show. After the last one, new viewers get a period of their own. */
+static bool narrow_show(struct api_request *req, struct reach *r, int64_t since_ms)
+{
+    struct show_part *part = show_narrow(req, &r->old, &r->next, since_ms);
+    while (reread_live_audience(req, r)) {
+        if (part == NULL) {
+            r->record = r->requested;
+            return begin_period(req, r);
+        }
+        const bool is_requested = are_alike(&part->rule, &r->next);
+        r->record = is_requested ? r->requested : show_part_record(req, part, r->requested);
+        if (r->record == NULL || !apply_since(req, r, part->since_ms)) {
+            return false;
+        }
+        if (is_requested) {
+            return true;
+        }
+        /* Later periods inherit the password, so one ticket opens all. */
         r->requested->password.len = 0;
+        r->written = part;
+        part = part->later;
     }
-    if (part == NULL) {
-        r->record = r->requested;
-        API_STEPS(req, await_boundary, begin_period);
-        return;
-    }
-    const bool is_requested = are_alike(&part->rule, &r->next);
-    r->record = is_requested ? r->requested : show_part_record(req, part, r->requested);
-    if (r->record == NULL) {
-        return;
-    }
-    r->parts = part->later;
-    r->written = part;
-    if (!is_requested) {
-        API_STEPS(req, narrow_show);
-    }
-    apply_since(req, part->since_ms);
+    return false;
 }
 
 /* Without `applies_to`, a request means what it did in 0.4, unless that exposes video. */
-static void submit_as_released(struct api_request *req, const struct lifecycle_channel *live)
+static bool submit_as_released(struct api_request *req, struct reach *r, int64_t show_ms)
 {
-    struct reach *r = req->state;
     const struct account_audience *old = &r->old.audience;
-    const int64_t show_ms = live->broadcast.since_ms;
     const int64_t earliest_ms =
         is_finalized(req) ? show_ms : MAX(show_ms, audience_period_start(old));
     if (api_flag(req, "running", false)) {
-        apply_since(req, earliest_ms);
-    } else if (audience_is_protected(old->level) && old->level != r->next.audience.level) {
+        return apply_since(req, r, earliest_ms);
+    }
+    if (audience_is_protected(old->level) && old->level != r->next.audience.level) {
         api_error(req, 409, "broadcast_running",
                   "a protected broadcast is running; send `applies_to`: \"new\" for its video "
                   "from now on, or `running`: true for all of it");
-    } else if (r->narrows && audience_is_protected(r->next.audience.level)) {
-        r->parts = show_narrow(req, &r->old, &r->next, earliest_ms);
-        API_STEPS(req, narrow_show);
-    } else if (r->widens) {
-        API_STEPS(req, await_boundary, begin_period);
-    } else {
-        apply_since(req, go_back(req, is_narrowed, show_ms));
+        return false;
     }
+    if (r->narrows && audience_is_protected(r->next.audience.level)) {
+        return narrow_show(req, r, earliest_ms);
+    }
+    if (r->widens) {
+        return begin_period(req, r);
+    }
+    return apply_since(req, r, go_back(req, r, is_narrowed, show_ms));
 }
 
-static void submit_for_live(struct api_request *req, enum applies_to applies_to)
+static bool submit_for_live(struct api_request *req, struct reach *r, enum applies_to applies_to)
 {
-    const struct reach *r = req->state;
     const struct lifecycle_channel *live = lifecycle_live(req->views, req->name);
     if (applies_to == APPLIES_TO_ALL) {
-        apply_since(req, AUDIENCE_FIRST_MS);
-    } else if (applies_to == APPLIES_TO_SAME) {
-        apply_since(req, go_back(req, is_like_newest, AUDIENCE_FIRST_MS));
-    } else if (live != NULL && applies_to == APPLIES_TO_STREAM) {
-        apply_since(req, live->broadcast.since_ms);
-    } else if (live != NULL && !api_has(req, "applies_to")) {
-        submit_as_released(req, live);
-    } else if (live != NULL && !r->widens && !r->narrows) {
-        apply_since(req, MAX(audience_period_start(&r->old.audience), AUDIENCE_FIRST_MS));
-    } else {
-        API_STEPS(req, await_boundary, begin_period);
+        return apply_since(req, r, AUDIENCE_FIRST_MS);
     }
+    if (applies_to == APPLIES_TO_SAME) {
+        return apply_since(req, r, go_back(req, r, is_like_newest, AUDIENCE_FIRST_MS));
+    }
+    if (live != NULL && applies_to == APPLIES_TO_STREAM) {
+        return apply_since(req, r, live->broadcast.since_ms);
+    }
+    if (live != NULL && !api_has(req, "applies_to")) {
+        return submit_as_released(req, r, live->broadcast.since_ms);
+    }
+    if (live != NULL && !r->widens && !r->narrows) {
+        return apply_since(req, r, MAX(audience_period_start(&r->old.audience), AUDIENCE_FIRST_MS));
+    }
+    return begin_period(req, r);
 }
 
 /* --- The whole channel --- */
 
-static void change_earlier_video(struct api_request *req)
+static bool change_earlier_video(struct api_request *req, const struct reach *r)
 {
-    struct reach *r = req->state;
-    Weir__AudienceKeep m = WEIR__AUDIENCE_KEEP__INIT;
-    char last[AUDIENCE_SCOPE_SIZE] = "";
-    (void)api_check(req, accounts_audience_batch(req->views, req->name, r->after, last),
-                    "audience");
-    m.channel = req->name;
-    m.until_ms = r->since_ms;
-    m.after = r->after;
-    m.last = last;
-    m.releases = r->releases;
-    if (last[0] != '\0') {
-        API_STEPS(req, change_earlier_video);
-    }
-    api_old_submit(req, "audience", VIEW_ACCOUNTS, req->name, &m.base, 0);
-    memcpy(r->after, last, sizeof(last));
+    char after[AUDIENCE_SCOPE_SIZE] = "";
+    do {
+        Weir__AudienceKeep m = WEIR__AUDIENCE_KEEP__INIT;
+        char last[AUDIENCE_SCOPE_SIZE] = "";
+        m.channel = req->name;
+        m.until_ms = r->since_ms;
+        m.after = after;
+        m.last = last;
+        m.releases = r->releases;
+        int rc = accounts_audience_batch(req->views, req->name, after, last);
+        if (!api_check(req, rc, "audience") ||
+            !api_submit(req, "audience", VIEW_ACCOUNTS, req->name, &m.base, 0)) {
+            return false;
+        }
+        memcpy(after, last, sizeof(last));
+    } while (after[0] != '\0');
+    return true;
 }
 
-static void submit_for_channel(struct api_request *req, enum applies_to applies_to)
+static bool submit_for_channel(struct api_request *req, struct reach *r, enum applies_to applies_to)
 {
-    struct reach *r = req->state;
     if (applies_to == APPLIES_TO_ALL && is_finalized(req)) {
         r->releases = true;
-        API_STEPS(req, submit_record, change_earlier_video);
-    } else if (applies_to == APPLIES_TO_ALL || !api_has(req, "applies_to") || !r->widens) {
-        submit_record(req);
-    } else if (api_require_rules(req, VIEW_ACCOUNTS, req->name, VIEW_RULES_15)) {
-        r->record->hides_chat = audience_is_protected(r->old.audience.level);
-        API_STEPS(req, await_boundary, change_earlier_video, submit_record);
-        schedule_hold_back(req, &r->events);
+        return submit_record(req, r) && change_earlier_video(req, r);
     }
-}
-
-static void announce_events(struct api_request *req)
-{
-    const struct reach *r = req->state;
-    schedule_announce(req, &r->events);
-}
-
-static void catch_up_with_events(struct api_request *req)
-{
-    api_old_catch_up(req, VIEW_PRIVATE, NULL);
+    if (applies_to == APPLIES_TO_ALL || !api_has(req, "applies_to") || !r->widens) {
+        return submit_record(req, r);
+    }
+    if (!api_require_rules(req, VIEW_ACCOUNTS, req->name, VIEW_RULES_15)) {
+        return false;
+    }
+    r->record->hides_chat = audience_is_protected(r->old.audience.level);
+    return schedule_hold_back(req, &r->events) && await_boundary(req, r) &&
+           change_earlier_video(req, r) && submit_record(req, r);
 }
 
 /* A program for 0.5 that replaces the live password expects its viewers to keep the schedule. */
-static bool takes_events_along(struct api_request *req)
+static bool takes_events_along(struct api_request *req, const struct reach *r)
 {
-    const struct reach *r = req->state;
     const bool replaces_password =
         r->target == AUDIENCE_OF_LIVE && r->old.audience.level == AUDIENCE_PASSWORD &&
         r->next.audience.level == AUDIENCE_PASSWORD && audience_rule_invites(&r->old, &r->next, 0);
@@ -393,52 +403,50 @@ static bool takes_events_along(struct api_request *req)
                     r->widens && replaces_password && !api_has(req, "applies_to"));
 }
 
-static void submit_with_reach(struct api_request *req)
+static bool submit_with_reach(struct api_request *req, struct reach *r)
 {
-    struct reach *r = req->state;
     const enum applies_to applies_to = (enum applies_to)api_choice(req, "applies_to");
-    if (takes_events_along(req)) {
-        if (!schedule_find_announced(req, &r->events)) {
-            return;
-        }
-        API_STEPS(req, catch_up_with_events, announce_events);
+    const bool with_events = takes_events_along(req, r);
+    if (with_events && !schedule_find_announced(req, &r->events)) {
+        return false;
     }
-    if (r->target == AUDIENCE_OF_CHANNEL) {
-        submit_for_channel(req, applies_to);
-    } else {
-        submit_for_live(req, applies_to);
+    const bool is_changed = r->target == AUDIENCE_OF_CHANNEL
+                                ? submit_for_channel(req, r, applies_to)
+                                : submit_for_live(req, r, applies_to);
+    if (!is_changed || !with_events) {
+        return is_changed;
     }
+    return api_catch_up(req, VIEW_PRIVATE, NULL) && schedule_announce(req, &r->events);
 }
 
-void audience_submit(struct api_request *req, enum audience_target target,
-                     const struct account_audience *old, Weir__AudienceSet *record)
+bool audience_submit(struct api_request *req, enum audience_target target,
+                     const struct account_audience *old, Weir__AudienceSet *record,
+                     bool *ret_has_split)
 {
+    *ret_has_split = false;
     (void)api_choice(req, "applies_to");
     (void)api_flag(req, "with_events", false);
     struct reach *r = reach_new(req, old, record);
     if (r == NULL) {
-        return;
+        return false;
     }
     r->target = target;
     if (target == AUDIENCE_OF_RECORDING) {
-        submit_record(req);
-        return;
+        return submit_record(req, r);
     }
     record->drops_hidden_title = r->widens;
-    API_STEPS(req, submit_with_reach);
     /* An event may have been written at another node. Locking somebody out of a running show must
      * not wait for that topic. */
     const bool is_urgent =
         target == AUDIENCE_OF_LIVE && r->narrows && lifecycle_live(req->views, req->name) != NULL;
-    if (r->widens && !is_urgent) {
-        catch_up_with_events(req);
+    if (r->widens && !is_urgent && !api_catch_up(req, VIEW_PRIVATE, NULL)) {
+        return false;
     }
-}
-
-bool audience_has_split(const struct api_request *req)
-{
-    const struct reach *r = req->state;
-    return r->has_split;
+    if (!submit_with_reach(req, r)) {
+        return false;
+    }
+    *ret_has_split = r->has_split;
+    return true;
 }
 
 /* --- The preview --- */
@@ -476,7 +484,7 @@ void audience_preview(struct api_request *req, enum audience_target target,
         return;
     }
     if (target == AUDIENCE_OF_LIVE) {
-        c.same_since_ms = go_back(req, is_like_newest, AUDIENCE_FIRST_MS);
+        c.same_since_ms = go_back(req, r, is_like_newest, AUDIENCE_FIRST_MS);
     }
     if (target != AUDIENCE_OF_RECORDING) {
         int rc = lifecycle_broadcasts(req->views, req->name, count_recording, &c);

@@ -13,12 +13,13 @@ enum audience_target { AUDIENCE_OF_CHANNEL, AUDIENCE_OF_LIVE, AUDIENCE_OF_RECORD
 /* Values of the field `applies_to`. The whole channel has only the first two. */
 enum applies_to { APPLIES_TO_NEW, APPLIES_TO_ALL, APPLIES_TO_STREAM, APPLIES_TO_SAME };
 
-/* These two use req->state. The record replaces `old`, and belongs to the request. */
-void audience_submit(struct api_request *req, enum audience_target target,
-                     const struct account_audience *old, Weir__AudienceSet *record);
+/* The record replaces `old`, and belongs to the request. *ret_has_split: the running show has
+ * continued in a new broadcast. False: the request is answered. */
+bool audience_submit(struct api_request *req, enum audience_target target,
+                     const struct account_audience *old, Weir__AudienceSet *record,
+                     bool *ret_has_split);
+/* Answers with what that would do. */
 void audience_preview(struct api_request *req, enum audience_target target,
                       const struct account_audience *old, Weir__AudienceSet *record);
-/* For a step after audience_submit: the running show has continued in a new broadcast. */
-bool audience_has_split(const struct api_request *req);
 
 #endif

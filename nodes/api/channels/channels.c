@@ -90,17 +90,21 @@ static void create_channel(struct api_request *req)
     m.owner = req->user.name;
     m.title = message_text(api_text(req, "title"));
     (void)api_check_limits(req, "title");
-    API_STEPS(req, reply_created);
-    api_old_submit(req, "channel", VIEW_ACCOUNTS, m.name, &m.base,
-                   ACCEPT(EXISTS) | ACCEPT(MALFORMED));
+    if (api_submit(req, "channel", VIEW_ACCOUNTS, m.name, &m.base,
+                   ACCEPT(EXISTS) | ACCEPT(MALFORMED))) {
+        reply_created(req);
+    }
 }
 
-static void limit_channels(struct api_request *req)
+static bool limit_channels(struct api_request *req)
 {
+    if (!api_catch_up(req, VIEW_ACCOUNTS, NULL)) {
+        return false;
+    }
     json_t *own = api_own_json(req, json_array());
     channels_owned(req, own);
-    api_old_limit_count(req, LIMIT_CHANNELS, req->user.name, req->name, own,
-                        policy_channels_max(req->node));
+    return api_limit_count(req, LIMIT_CHANNELS, req->user.name, req->name, own,
+                           policy_channels_max(req->node));
 }
 
 static void post_channels(struct api_request *req)
@@ -124,13 +128,12 @@ static void post_channels(struct api_request *req)
                         "/%s is an address of this site; choose another name", m.name);
     }
     check_ownership(req, m.name, m.owner);
-    if (api_check(req, accounts_user(req->views, m.owner, &req->user), "owner")) {
-        api_name_parse(m.name, req->name);
-        API_STEPS(req, create_channel);
+    if (!api_check(req, accounts_user(req->views, m.owner, &req->user), "owner")) {
+        return;
     }
-    if (req->who.role != ACCOUNT_OPERATOR) {
-        API_STEPS(req, limit_channels);
-        api_old_catch_up(req, VIEW_ACCOUNTS, NULL);
+    api_name_parse(m.name, req->name);
+    if (req->who.role == ACCOUNT_OPERATOR || limit_channels(req)) {
+        create_channel(req);
     }
 }
 
@@ -186,58 +189,75 @@ static void post_channel(struct api_request *req)
     }
     (void)api_check_text(req, "category", m.category);
     (void)api_check_limits(req, "title");
-    API_STEPS(req, reply_changed);
-    api_old_submit(req, "channel", VIEW_ACCOUNTS, ch.name, &m.base, ACCEPT(MALFORMED));
+    if (api_submit(req, "channel", VIEW_ACCOUNTS, ch.name, &m.base, ACCEPT(MALFORMED))) {
+        reply_changed(req);
+    }
 }
 
 /* The new owner may have been banned in the room. */
-static void unban_owner(struct api_request *req)
+static bool unban_owner(struct api_request *req)
 {
     Weir__ChatUnban m = WEIR__CHAT_UNBAN__INIT;
     m.user = req->user.name;
     m.by = api_author(req);
-    api_old_submit(req, "ban", VIEW_CHAT, req->name, &m.base, ACCEPT(NOT_FOUND));
+    return api_submit(req, "ban", VIEW_CHAT, req->name, &m.base, ACCEPT(NOT_FOUND));
 }
 
-static void transfer(struct api_request *req)
+static bool transfer(struct api_request *req)
 {
     Weir__ChannelTransfer m = WEIR__CHANNEL_TRANSFER__INIT;
     m.name = req->name;
     m.owner = req->user.name;
-    staff_record(req, "transfer_channel", m.owner, m.name, "");
-    api_old_submit(req, "channel", VIEW_ACCOUNTS, m.name, &m.base, 0);
+    staff_start_record(req, "transfer_channel", m.owner, m.name, "");
+    return api_submit(req, "channel", VIEW_ACCOUNTS, m.name, &m.base, 0);
 }
 
-/* Restream targets, the source and webhooks are those of the previous owner. */
+/* To req->user. Restream targets, the source and webhooks are those of the previous owner. */
+static bool give_away(struct api_request *req, const struct account_channel *ch)
+{
+    /* With a reused name, the owner of a closed channel was somebody else. */
+    const bool is_other_person = strcmp(req->user.name, ch->owner) != 0 || req->user.reused;
+    if (!api_require_rules(req, VIEW_ACCOUNTS, req->name, VIEW_RULES_8)) {
+        return false;
+    }
+    if (is_other_person && !api_catch_up(req, VIEW_LEDGER, req->name)) {
+        return false;
+    }
+    if (ch->closed && (!owned_sweep_channel(req) || !owned_clear_channel(req))) {
+        return false;
+    }
+    if (is_other_person && !payments_hand_over(req)) {
+        return false;
+    }
+    return transfer(req) && channel_end_first_addresses(req) && unban_owner(req) &&
+           channel_erase_targets(req) && channel_erase_source(req) && webhooks_erase(req);
+}
+
+static bool change_owner(struct api_request *req, const struct account_channel *ch)
+{
+    char owner[NAME_LEN_MAX + 1];
+    api_name_parse(api_text(req, "owner"), owner);
+    if (ch->trashed) {
+        api_error(req, 409, "deleted", "%s is in the trash; restore or erase it first", ch->name);
+        return false;
+    }
+    if (!api_find_user(req, owner)) {
+        return false;
+    }
+    const bool changes = strcmp(owner, ch->owner) != 0 || ch->closed;
+    return !changes || give_away(req, ch);
+}
+
 static void post_any_channel(struct api_request *req)
 {
     struct account_channel ch;
-    char owner[NAME_LEN_MAX + 1];
-    API_STEPS(req, post_channel);
-    if (!api_find_channel(req, &ch) || !api_has(req, "owner")) {
+    if (!api_find_channel(req, &ch) || (api_has(req, "owner") && !change_owner(req, &ch))) {
         return;
     }
-    api_name_parse(api_text(req, "owner"), owner);
-    if (ch.trashed) {
-        api_error(req, 409, "deleted", "%s is in the trash; restore or erase it first", ch.name);
-    }
-    bool changes = strcmp(owner, ch.owner) != 0 || ch.closed;
-    if (api_find_user(req, owner) && changes &&
-        api_require_rules(req, VIEW_ACCOUNTS, req->name, VIEW_RULES_8)) {
-        API_STEPS(req, transfer, channel_end_first_addresses, unban_owner, channel_erase_targets,
-                  channel_erase_source, webhooks_erase);
-        /* With a reused name, the owner of a closed channel was somebody else. */
-        if (strcmp(owner, ch.owner) != 0 || req->user.reused) {
-            API_STEPS(req, payments_hand_over);
-            api_old_catch_up(req, VIEW_LEDGER, req->name);
-        }
-        if (ch.closed) {
-            API_STEPS(req, owned_sweep_channel, owned_clear_channel);
-        }
-    }
+    post_channel(req);
 }
 
-void channel_replace_key(struct api_request *req, char ret_key[ACCOUNT_SECRET_MAX])
+bool channel_replace_key(struct api_request *req, char ret_key[ACCOUNT_SECRET_MAX])
 {
     uint8_t random[ACCOUNT_RANDOM_SIZE], hash[ACCOUNT_HASH_SIZE];
     Weir__StreamKeySet m = WEIR__STREAM_KEY_SET__INIT;
@@ -245,17 +265,16 @@ void channel_replace_key(struct api_request *req, char ret_key[ACCOUNT_SECRET_MA
     account_stream_key_make(req->name, random, ret_key, hash);
     m.channel = req->name;
     m.key_hash = (ProtobufCBinaryData){sizeof(hash), hash};
-    api_old_submit(req, "stream key", VIEW_ACCOUNTS, req->name, &m.base, 0);
+    return api_submit(req, "stream key", VIEW_ACCOUNTS, req->name, &m.base, 0);
 }
 
 static void post_key(struct api_request *req)
 {
     char key[ACCOUNT_SECRET_MAX];
-    if (api_find_channel(req, NULL)) {
-        channel_replace_key(req, key);
-        api_prepare(req, 201,
-                    json_pack("{s:s, s:s, s:o}", "channel", req->name, "stream_key", key, "servers",
-                              encoder_urls(req)));
+    if (api_find_channel(req, NULL) && channel_replace_key(req, key)) {
+        api_reply(req, 201,
+                  json_pack("{s:s, s:s, s:o}", "channel", req->name, "stream_key", key, "servers",
+                            encoder_urls(req)));
     }
 }
 

@@ -10,6 +10,14 @@
 #define RETRY_AFTER  "Retry-After: 2\r\n"
 #define PIECE_BYTES  (256u << 10)
 
+struct conversion {
+    struct api_request *req;
+    const struct conversion_kind *kind;
+    const char *code, *noun;
+    struct child child;
+    size_t n_sent; /* of the body */
+};
+
 /* What the pipe does not accept is copied. For a whole picture, that would hold the loop. */
 static void send_more(void *data)
 {
@@ -62,9 +70,9 @@ static void refuse_for_overload(struct api_request *req, const char *code, const
     api_error(req, 503, code, "the server can't read this %s now; try again", noun);
 }
 
-static void read_result(struct api_request *req)
+static bool read_result(struct api_request *req, const struct conversion *c,
+                        ProtobufCBinaryData *ret_result)
 {
-    struct conversion *c = req->state;
     const struct child_end *end = &c->child.end;
     const struct bytes *out = &c->child.output;
     if (has_used_its_time(&c->child)) {
@@ -77,29 +85,31 @@ static void read_result(struct api_request *req)
                out->len <= 4 || load_le32(out->data) != out->len - 4) {
         api_error(req, 400, c->code, "%s", c->kind->unreadable);
     } else {
-        c->result = (ProtobufCBinaryData){out->len - 4, out->data + 4};
+        *ret_result = (ProtobufCBinaryData){out->len - 4, out->data + 4};
     }
+    return !req->answered;
 }
 
-void conversion_start_of(struct api_request *req, const struct conversion_kind *kind,
-                         const char *argument, const char *code, const char *noun)
+bool conversion_start_of(struct api_request *req, const struct conversion_kind *kind,
+                         const char *argument, const char *code, const char *noun,
+                         ProtobufCBinaryData *ret_result)
 {
     size_t n = 0;
     uint8_t size[4];
     const uint8_t *data = req->ex != NULL ? http_request_body(req->ex, &n) : NULL;
-    struct conversion *c = api_old_state(req, sizeof(*c));
+    struct conversion *c = api_alloc(req, sizeof(*c));
     if (data == NULL || n == 0) {
         api_error(req, 400, code, "the body must be a %s", noun);
     } else if (req->api->n_pictures >= AT_ONCE_MAX) {
         refuse_for_overload(req, "busy", noun);
     }
     if (c == NULL || req->answered) {
-        return;
+        return false;
     }
     *c = (struct conversion){.req = req, .kind = kind, .code = code, .noun = noun};
     req->api->n_pictures++;
     if (api_own(req, c, release) == NULL) {
-        return;
+        return false;
     }
     const struct child_options options = {
         kind->child,          argument,         .output_max = kind->result_max + 4, .data = c,
@@ -107,23 +117,17 @@ void conversion_start_of(struct api_request *req, const struct conversion_kind *
     store_le32(size, (uint32_t)n);
     if (child_start(&c->child, req->node->env, &options) != 0) {
         refuse_for_overload(req, "unavailable", noun);
-        return;
+        return false;
     }
     c->child.is_awaited = true;
     child_send(&c->child, size, sizeof(size));
     send_more(c);
-    API_STEPS(req, read_result);
-    api_old_sleep(req, TIMEOUT_US);
+    return api_sleep(req, TIMEOUT_US) && read_result(req, c, ret_result);
 }
 
-static void charge_picture(struct api_request *req)
+bool conversion_start(struct api_request *req, const struct conversion_kind *kind,
+                      ProtobufCBinaryData *ret_result)
 {
-    const struct conversion *c = req->state;
-    budget_charge_log(req, c->result.len);
-}
-
-void conversion_start(struct api_request *req, const struct conversion_kind *kind)
-{
-    API_STEPS(req, charge_picture);
-    conversion_start_of(req, kind, NULL, "picture", "picture");
+    return conversion_start_of(req, kind, NULL, "picture", "picture", ret_result) &&
+           budget_charge_log(req, ret_result->len);
 }

@@ -14,22 +14,14 @@ struct conversion_kind {
 /* To a WebP with the size of an offline picture. In artwork.c. */
 extern const struct conversion_kind artwork_screen_conversion;
 
-struct conversion {
-    ProtobufCBinaryData result;
-    uint32_t purpose; /* the caller's */
-    /* Internals */
-    struct api_request *req;
-    const struct conversion_kind *kind;
-    const char *code, *noun;
-    struct child child;
-    size_t n_sent; /* of the body */
-};
-/* Converts the request's body, and charges the result to a budget (recordings/budget.h). For the
- * next steps, req->state is the conversion. */
-void conversion_start(struct api_request *req, const struct conversion_kind *kind);
+/* Converts the request's body, waits for that, and charges the result to a budget
+ * (recordings/budget.h). The result belongs to the request. False: the request is answered. */
+bool conversion_start(struct api_request *req, const struct conversion_kind *kind,
+                      ProtobufCBinaryData *ret_result);
 /* The same for a file that is no picture, without the charge. Errors have this code, and call it by
  * this noun. */
-void conversion_start_of(struct api_request *req, const struct conversion_kind *kind,
-                         const char *argument, const char *code, const char *noun);
+bool conversion_start_of(struct api_request *req, const struct conversion_kind *kind,
+                         const char *argument, const char *code, const char *noun,
+                         ProtobufCBinaryData *ret_result);
 
 #endif

@@ -1,6 +1,6 @@
 /* Emotes of channels. The room lists them; their pictures are in the topic `private`, so that they
  * can be erased. An emote is listed before its picture is stored, and until it is erased: no
- * failure leaves a picture that nobody can find. The steps are about the emote req->id. */
+ * failure leaves a picture that nobody can find. req->id is the emote. */
 #include <stdio.h>
 #include <string.h>
 
@@ -24,35 +24,30 @@ static void picture_name(const struct api_request *req, char out[PRIVATE_NAME_MA
 
 /* --- Adding --- */
 
-static void check_listed(struct api_request *req)
+static bool list_emote(struct api_request *req, uint32_t tier)
 {
-    if (req->verdict != VERDICT_OK) {
+    Weir__ChatEmote m = WEIR__CHAT_EMOTE__INIT;
+    m.name = req->id;
+    m.tier = tier;
+    if (api_submit(req, "emote", VIEW_CHAT, req->name, &m.base, ACCEPT_ANY) &&
+        req->verdict != VERDICT_OK) {
         api_error(req, 409, verdict_name(req->verdict), "a channel can have %d emotes",
                   CHAT_EMOTES_MAX);
     }
+    return !req->answered;
 }
 
-static void list_emote(struct api_request *req)
+static bool store_picture(struct api_request *req, ProtobufCBinaryData webp)
 {
-    const struct conversion *c = req->state;
-    Weir__ChatEmote m = WEIR__CHAT_EMOTE__INIT;
-    m.name = req->id;
-    m.tier = c->purpose;
-    API_STEPS(req, check_listed);
-    api_old_submit(req, "emote", VIEW_CHAT, req->name, &m.base, ACCEPT_ANY);
-}
-
-static void store_picture(struct api_request *req)
-{
-    const struct conversion *c = req->state;
     char name[PRIVATE_NAME_MAX + 1];
     Weir__PrivateEmote m = WEIR__PRIVATE_EMOTE__INIT;
     picture_name(req, name);
-    m.webp = c->result;
-    api_old_submit(req, "emote", VIEW_PRIVATE, name, &m.base, 0);
+    m.webp = webp;
+    return api_submit(req, "emote", VIEW_PRIVATE, name, &m.base, 0);
 }
 
-static void check_change(struct api_request *req)
+/* Puts req->id in lower case. */
+static bool check_change(struct api_request *req)
 {
     char name[NAME_LEN_MAX + 1];
     api_name_parse(req->id, name);
@@ -62,9 +57,13 @@ static void check_change(struct api_request *req)
                         "the name of an emote has 2 to %d letters, digits or _",
                         CHAT_EMOTE_NAME_MAX);
     }
-    (void)api_require_rules(req, VIEW_PRIVATE, "", VIEW_RULES_6);
-    (void)api_require_rules(req, VIEW_CHAT, req->name, VIEW_RULES_6);
-    api_prepare(req, 200, json_pack("{s:s}", "name", name));
+    return api_require_rules(req, VIEW_PRIVATE, "", VIEW_RULES_6) &&
+           api_require_rules(req, VIEW_CHAT, req->name, VIEW_RULES_6);
+}
+
+static void reply_name(struct api_request *req)
+{
+    api_reply(req, 200, json_pack("{s:s}", "name", req->id));
 }
 
 /* The second listing gives pages a new version, now that the picture exists. */
@@ -74,35 +73,27 @@ static void put_emote(struct api_request *req)
         CHILD_EMOTE, EMOTE_RESULT_MAX,
         "an emote has up to 200 frames and is at most four times as long as wide",
         "expected a JPEG, PNG, GIF or still WebP picture of up to 4096 by 4096 pixels"};
-    uint64_t tier = api_query_number(req, "tier", 0);
-    check_change(req);
-    API_STEPS(req, list_emote, store_picture, list_emote);
-    conversion_start(req, &kind);
-    if (!req->answered) {
-        ((struct conversion *)req->state)->purpose = (uint32_t)tier;
+    const uint32_t tier = (uint32_t)api_query_number(req, "tier", 0);
+    ProtobufCBinaryData webp;
+    if (!check_change(req) || !conversion_start(req, &kind, &webp)) {
+        return;
+    }
+    if (list_emote(req, tier) && store_picture(req, webp) && list_emote(req, tier)) {
+        reply_name(req);
     }
 }
 
 /* --- Removing --- */
 
-static void erase_picture(struct api_request *req)
+static bool remove_emote(struct api_request *req)
 {
     char name[PRIVATE_NAME_MAX + 1];
-    picture_name(req, name);
-    api_old_erase_private(req, PRIVATE_BODY(EMOTE), name);
-}
-
-static void unlist_emote(struct api_request *req)
-{
     Weir__ChatEmote m = WEIR__CHAT_EMOTE__INIT;
+    picture_name(req, name);
     m.name = req->id;
     m.removed = true;
-    api_old_submit(req, "emote", VIEW_CHAT, req->name, &m.base, 0);
-}
-
-static void record_removal(struct api_request *req)
-{
-    staff_record(req, "remove_emote", "", req->name, req->id);
+    return api_erase_private(req, PRIVATE_BODY(EMOTE), name) &&
+           api_submit(req, "emote", VIEW_CHAT, req->name, &m.base, 0);
 }
 
 static bool is_listed(struct api_request *req)
@@ -121,36 +112,53 @@ static bool is_listed(struct api_request *req)
 }
 
 /* Every front node folds an erasure, and purges its relays. */
-static void remove_if_present(struct api_request *req)
+static bool remove_if_present(struct api_request *req)
 {
     char name[PRIVATE_NAME_MAX + 1];
     picture_name(req, name);
     if (is_listed(req) || api_private(req, PRIVATE_BODY(EMOTE), name) != NULL) {
-        API_STEPS(req, erase_picture, unlist_emote);
+        return remove_emote(req);
     }
+    return !req->answered;
 }
 
 static void delete_emote(struct api_request *req)
 {
-    check_change(req);
-    API_STEPS(req, record_removal, remove_if_present);
-    api_old_catch_up(req, VIEW_CHAT, req->name); /* another home may just have listed it */
-}
-
-void channel_erase_emotes(struct api_request *req)
-{
-    Weir__ChatPolicy *policy = NULL;
-    if (!api_check(req, chat_policy(req->views, req->name, &policy), "emotes")) {
+    /* Another home may just have listed it. */
+    if (!check_change(req) || !api_catch_up(req, VIEW_CHAT, req->name)) {
         return;
     }
-    for (size_t i = 0; i < policy->n_entries; i++) {
-        if (policy->entries[i]->body_case == CHAT_BODY(EMOTE)) {
+    if (staff_record(req, "remove_emote", "", req->name, req->id) && remove_if_present(req)) {
+        reply_name(req);
+    }
+}
+
+/* Sets req->id. False: there is none, or the request is answered. */
+static bool find_first_emote(struct api_request *req)
+{
+    Weir__ChatPolicy *policy = NULL;
+    bool is_found = false;
+    if (req->answered || !api_check(req, chat_policy(req->views, req->name, &policy), "emotes")) {
+        return false;
+    }
+    for (size_t i = 0; i < policy->n_entries && !is_found; i++) {
+        is_found = policy->entries[i]->body_case == CHAT_BODY(EMOTE);
+        if (is_found) {
             (void)snprintf(req->id, sizeof(req->id), "%s", policy->entries[i]->emote->name);
-            API_STEPS(req, erase_picture, unlist_emote, channel_erase_emotes);
-            break;
         }
     }
     weir__chat_policy__free_unpacked(policy, NULL);
+    return is_found;
+}
+
+bool channel_erase_emotes(struct api_request *req)
+{
+    while (find_first_emote(req)) {
+        if (!remove_emote(req)) {
+            return false;
+        }
+    }
+    return !req->answered;
 }
 
 static void get_emote(struct api_request *req)

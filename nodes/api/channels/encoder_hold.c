@@ -8,16 +8,16 @@
 #include "nodes/services/encoders/refusal.h"
 #include "views/lifecycle/lifecycle.h"
 
-static void store(struct api_request *req, const struct hold *hold)
+static void start_store(struct api_request *req, const struct hold *hold)
 {
     struct setting_value value;
     struct setting_record record;
     hold_encode(hold, &value);
     channel_setting_record(&hold_setting, req->name, &value, &record);
-    api_old_submit(req, "hold", VIEW_PRIVATE, record.name, &record.body.base, 0);
+    api_start_submit(req, "hold", VIEW_PRIVATE, record.name, &record.body.base, 0);
 }
 
-static void set(struct api_request *req, uint64_t broadcast, bool is_lifted)
+static void start_set(struct api_request *req, uint64_t broadcast, bool is_lifted)
 {
     struct account_channel channel;
     if (!channel_setting_ready(req->node, &hold_setting) || !api_find_channel(req, &channel)) {
@@ -28,7 +28,7 @@ static void set(struct api_request *req, uint64_t broadcast, bool is_lifted)
                               .ended_ms = api_now_ms(req),
                               .by_staff = staff_is_acting(req),
                               .is_lifted = is_lifted};
-    store(req, &hold);
+    start_store(req, &hold);
 }
 
 bool encoder_hold_is_wanted(struct api_request *req)
@@ -37,9 +37,10 @@ bool encoder_hold_is_wanted(struct api_request *req)
 }
 
 /* An end without any stored hold refuses encoders for a minute, so "no hold" is a lifted one. */
-void encoder_hold_set(struct api_request *req)
+bool encoder_hold_set(struct api_request *req)
 {
-    set(req, node_id_parse(req->id), !encoder_hold_is_wanted(req));
+    start_set(req, node_id_parse(req->id), !encoder_hold_is_wanted(req));
+    return api_await(req, "record");
 }
 
 /* 0: the newest broadcast needs no hold, or has one. */
@@ -52,41 +53,39 @@ static uint64_t broadcast_without_hold(const struct api_request *req)
     return is_missing ? b.id : 0;
 }
 
-static void set_if_missing(struct api_request *req)
+bool encoder_hold_repair(struct api_request *req)
 {
+    if (!channel_setting_ready(req->node, &hold_setting) || broadcast_without_hold(req) == 0) {
+        return !req->answered;
+    }
+    if (!api_catch_up(req, VIEW_PRIVATE, NULL)) { /* another node may have set and lifted it */
+        return false;
+    }
     uint64_t broadcast = broadcast_without_hold(req);
     if (broadcast != 0) {
-        set(req, broadcast, !encoder_hold_is_wanted(req));
+        start_set(req, broadcast, !encoder_hold_is_wanted(req));
     }
+    return api_await(req, "record");
 }
 
-void encoder_hold_repair(struct api_request *req)
-{
-    if (channel_setting_ready(req->node, &hold_setting) && broadcast_without_hold(req) != 0) {
-        API_STEPS(req, set_if_missing);
-        api_old_catch_up(req, VIEW_PRIVATE, NULL); /* another node may have set and lifted it */
-    }
-}
-
-static void lift(struct api_request *req)
+static bool lift(struct api_request *req)
 {
     struct hold hold;
     uint64_t without_hold = broadcast_without_hold(req);
     if (without_hold != 0 && staff_is_acting(req)) { /* as after a suspension */
-        set(req, without_hold, true);
-        channel_erase_refusal(req);
-        return;
+        start_set(req, without_hold, true);
+        return channel_erase_refusal(req);
     }
     if (!hold_get(req->node, req->name, &hold) || hold.is_lifted) {
-        return;
+        return true;
     }
     if (hold_is_locked(&hold, api_now_ms(req)) && !staff_is_acting(req)) {
         api_error(req, 403, "forbidden", "the staff has ended this broadcast; wait a minute");
-        return;
+        return false;
     }
     hold.is_lifted = true;
-    store(req, &hold);
-    channel_erase_refusal(req);
+    start_store(req, &hold);
+    return channel_erase_refusal(req);
 }
 
 void encoder_hold_lift(struct api_request *req)
@@ -95,9 +94,10 @@ void encoder_hold_lift(struct api_request *req)
         !api_require_rules(req, VIEW_PRIVATE, req->name, hold_setting.rules)) {
         return;
     }
-    api_prepare(req, 200, json_pack("{s:s}", "channel", req->name));
-    API_STEPS(req, lift);
-    api_old_catch_up(req, VIEW_PRIVATE, NULL); /* another node may just have ended the broadcast */
+    /* Another node may just have ended the broadcast. */
+    if (api_catch_up(req, VIEW_PRIVATE, NULL) && lift(req)) {
+        api_reply(req, 200, json_pack("{s:s}", "channel", req->name));
+    }
 }
 
 /* A hold that has lapsed for encoders matters only if it has stopped something else. */

@@ -6,10 +6,10 @@
 
 /* The field `hold` of a request that ends a broadcast. A wrong one is answered with 400. */
 bool encoder_hold_is_wanted(struct api_request *req);
-/* A step after the end of the broadcast req->id. */
-void encoder_hold_set(struct api_request *req);
-/* A step for a channel that is not live: sets the hold that a failed request has left out. */
-void encoder_hold_repair(struct api_request *req);
+/* After the end of the broadcast req->id. False: the request is answered. */
+bool encoder_hold_set(struct api_request *req);
+/* The same for a channel that is not live: sets the hold that a failed request has left out. */
+bool encoder_hold_repair(struct api_request *req);
 /* DELETE /api/channels/NAME/hold, also below /api/admin */
 void encoder_hold_lift(struct api_request *req);
 /* NULL: no hold applies. */

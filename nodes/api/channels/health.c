@@ -11,25 +11,23 @@
 #include "proto/calls/api.pb-c.h"
 #include "views/lifecycle/lifecycle.h"
 
-static void on_figures(void *data, int rc, const void *message)
-{
-    const Weir__EncoderHealthReply *reply = message;
-    struct api_request *req = data;
-    req->remote_status = rc;
-    req->remote = rc == 0 ? api_own_json(req, json_loads(reply->json, 0, NULL)) : NULL;
-    api_resume(req);
-}
-
-void channel_ask_ingest(struct api_request *req)
+bool channel_ask_ingest(struct api_request *req, struct ingest_figures *ret_figures)
 {
     const struct lifecycle_channel *live = lifecycle_live(req->views, req->name);
     const struct config_node *at = live != NULL ? node_named(req->node, live->session_node) : NULL;
     Weir__EncoderHealthRequest request = WEIR__ENCODER_HEALTH_REQUEST__INIT;
+    struct api_called called;
     request.channel = req->name;
-    req->remote_status = WEIR_ENOTFOUND;
-    if (at != NULL) {
-        api_old_call(req, at, &request.base, on_figures);
+    *ret_figures = (struct ingest_figures){.rc = WEIR_ENOTFOUND};
+    if (at == NULL || !api_call(req, at, &request.base, &called)) {
+        return !req->answered;
     }
+    ret_figures->rc = called.rc;
+    if (called.rc == 0) {
+        const Weir__EncoderHealthReply *reply = called.reply;
+        ret_figures->json = api_own_json(req, json_loads(reply->json, 0, NULL));
+    }
+    return !req->answered;
 }
 
 static const char *silence_reason(int status)
@@ -60,38 +58,37 @@ static void reply_with_refusal(struct api_request *req, json_t *answer)
     api_reply(req, 200, answer);
 }
 
-static void reply_health(struct api_request *req)
+static void reply_health(struct api_request *req, const struct ingest_figures *figures)
 {
     const struct lifecycle_channel *live = lifecycle_live(req->views, req->name);
     struct refusal refusal;
     /* The broadcast of an encoder that was cut off lasts for the grace time. */
-    bool cut_off =
-        req->remote_status == CALL_NOT_SERVED && refusal_get(req->node, req->name, &refusal);
+    bool cut_off = figures->rc == CALL_NOT_SERVED && refusal_get(req->node, req->name, &refusal);
     if (live == NULL || cut_off) {
         reply_with_refusal(req,
                            json_pack("{s:b, s:n, s:n, s:n, s:n, s:i, s:n, s:n, s:i, s:[]}", "live",
                                      0, "encoder", "since_ms", "video", "audio", "bitrate", 0,
                                      "keyframe_interval_s", "lost_frames", "gaps", 0, "advice"));
-    } else if (req->remote == NULL) {
+    } else if (figures->json == NULL) {
         /* A node that has just died is still the stream's until the encoder connects to another
          * one. */
         api_error(req, 503, "unavailable",
                   "node %s receives this stream and has its figures: %s. An encoder that connects "
                   "again is measured by the node that it reaches",
-                  live->session_node, silence_reason(req->remote_status));
+                  live->session_node, silence_reason(figures->rc));
     } else {
         json_t *answer = json_pack("{s:b, s:s, s:I}", "live", 1, "encoder", live->encoder,
                                    "since_ms", (json_int_t)live->session_ms);
-        (void)json_object_update(answer, req->remote);
+        (void)json_object_update(answer, figures->json);
         reply_with_refusal(req, answer);
     }
 }
 
 static void get_health(struct api_request *req)
 {
-    if (api_find_channel(req, NULL)) {
-        API_STEPS(req, reply_health);
-        channel_ask_ingest(req);
+    struct ingest_figures figures;
+    if (api_find_channel(req, NULL) && channel_ask_ingest(req, &figures)) {
+        reply_health(req, &figures);
     }
 }
 

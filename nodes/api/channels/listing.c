@@ -114,7 +114,7 @@ static int channels_step(struct api_list *l)
         return list_found(l);
     }
     if (wants_index(l) &&
-        search_names_in_language(l->req, listing->language, l->cursor, &listing->found)) {
+        search_start_names_in_language(l->req, listing->language, l->cursor, &listing->found)) {
         return 1;
     }
     return accounts_channels_after(l->views, l->cursor, list_channel, l);
@@ -150,7 +150,7 @@ static struct listing *listing_new(struct api_request *req, const char *language
     return listing;
 }
 
-/* A wrong secret was refused before the first step. */
+/* A wrong secret was refused before the handler. */
 static bool is_from_stranger(const struct api_request *req)
 {
     struct pass credential;
@@ -163,7 +163,7 @@ static bool is_from_stranger(const struct api_request *req)
 void channels_list(struct api_request *req)
 {
     struct listing *listing = listing_new(req, api_query(req, "language"));
-    struct api_list *list = api_old_list_paged(req, "channels", channels_step);
+    struct api_list *list = api_list_new_paged(req, "channels", channels_step);
     if (list == NULL || listing == NULL) {
         return;
     }
@@ -172,6 +172,7 @@ void channels_list(struct api_request *req)
         list->shared = listing->language == NULL;
         list->is_rationed = !list->shared && is_from_stranger(req);
     }
+    api_list_send(list);
 }
 
 void channels_list_for_staff(struct api_request *req)
@@ -182,9 +183,10 @@ void channels_list_for_staff(struct api_request *req)
         return;
     }
     struct listing *listing = listing_new(req, NULL);
-    struct api_list *list = api_old_list(req, "channels", '[', named_step);
+    struct api_list *list = api_list_new(req, "channels", '[', named_step);
     if (list != NULL) {
         list->state = listing;
         api_name_parse(name, list->channel);
+        api_list_send(list);
     }
 }

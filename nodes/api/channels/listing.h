@@ -1,4 +1,4 @@
-/* The first steps of the lists of all channels. Loop thread. */
+/* The handlers of the lists of all channels. Loop thread. */
 #ifndef NODES_API_CHANNELS_LISTING_H
 #define NODES_API_CHANNELS_LISTING_H
 

@@ -5,8 +5,8 @@
 #include "nodes/api/request.h"
 
 json_t *channel_export_artwork(struct api_request *req);
-void channel_erase_artwork(struct api_request *req);
+bool channel_erase_artwork(struct api_request *req);
 json_t *channel_export_address(struct api_request *req);
-void channel_erase_address(struct api_request *req);
+bool channel_erase_address(struct api_request *req);
 
 #endif

@@ -4,14 +4,15 @@
 #include "proto/calls/api.pb-c.h"
 
 struct sums {
+    const struct api_request *req;
     json_int_t viewing_ms, stalled_ms, stalls, errors, starts, start_ms;
     int n_missing;
 };
 
-static void add_figures(void *req, uint32_t node_id, int rc, const void *message)
+static void add_figures(void *data, uint32_t node_id, int rc, const void *message)
 {
     const Weir__PlaybackReply *reply = message;
-    struct sums *s = ((struct api_request *)req)->state;
+    struct sums *s = data;
     (void)node_id;
     if (rc != 0) {
         s->n_missing += rc != CALL_NOT_SERVED; /* such a node receives no reports */
@@ -25,9 +26,8 @@ static void add_figures(void *req, uint32_t node_id, int rc, const void *message
     s->start_ms += reply->start_ms;
 }
 
-static void reply_sums(struct api_request *req)
+static void reply_sums(struct api_request *req, const struct sums *s)
 {
-    const struct sums *s = req->state;
     json_t *share = json_null(), *start_ms = json_null();
     if (s->viewing_ms > 0) {
         share = json_real(1 - (double)s->stalled_ms / (double)s->viewing_ms);
@@ -45,7 +45,7 @@ static void reply_sums(struct api_request *req)
 /* The homes of a channel have its reports. */
 static bool has_reports(void *data, uint32_t node_id)
 {
-    const struct api_request *req = data;
+    const struct api_request *req = ((const struct sums *)data)->req;
     return req->name[0] == '\0' ||
            node_is_holder(req->node, homes_partition(req->node->homes, req->name), node_id);
 }
@@ -53,14 +53,15 @@ static bool has_reports(void *data, uint32_t node_id)
 static void get_sums(struct api_request *req)
 {
     Weir__PlaybackRequest request = WEIR__PLAYBACK_REQUEST__INIT;
+    struct sums sums = {.req = req};
+    const struct fanout_events events = {.data = &sums, .wants = has_reports, .each = add_figures};
     request.channel = req->name;
-    if ((req->name[0] != '\0' && !api_find_channel(req, NULL)) ||
-        api_old_state(req, sizeof(struct sums)) == NULL) {
+    if (req->name[0] != '\0' && !api_find_channel(req, NULL)) {
         return;
     }
-    API_STEPS(req, reply_sums);
-    api_old_fanout(req, &request.base,
-                   (struct fanout_events){.wants = has_reports, .each = add_figures});
+    if (api_fanout(req, &request.base, events)) {
+        reply_sums(req, &sums);
+    }
 }
 
 const struct endpoint api_playback[] = {

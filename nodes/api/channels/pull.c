@@ -68,8 +68,8 @@ static void get_source(struct api_request *req)
     request.channel = req->name;
     request.changed_ms = s.changed_ms;
     if (!s.paused) {
-        api_old_fanout(req, &request.base,
-                       (struct fanout_events){.wants = is_home, .each = on_status});
+        api_fanout(req, &request.base,
+                   (struct fanout_events){.data = req, .wants = is_home, .each = on_status});
     }
 }
 
@@ -96,9 +96,20 @@ static ProtobufCBinaryData seal_address(struct api_request *req)
     return api_seal(req, text, strlen(text));
 }
 
+/* Each change begins with what other nodes have acknowledged. */
+static bool catch_up_with_source(struct api_request *req)
+{
+    char key[PRIVATE_KEY_MAX];
+    private_key(PRIVATE_BODY(PULL), req->name, key);
+    return api_catch_up(req, VIEW_PRIVATE, key);
+}
+
 static void put_source(struct api_request *req)
 {
     Weir__PrivatePull m = WEIR__PRIVATE_PULL__INIT;
+    if (!catch_up_with_source(req) || !api_await_rules(req)) {
+        return;
+    }
     if (!api_find_channel(req, NULL) || !api_require_rules(req, VIEW_PRIVATE, "", VIEW_RULES_14) ||
         !api_require_rules(req, VIEW_LIFECYCLE, req->name, VIEW_RULES_14)) {
         return;
@@ -114,36 +125,24 @@ static void put_source(struct api_request *req)
     }
     m.paused = api_flag(req, "paused", false);
     m.changed_ms = MAX(api_now_ms(req), m.changed_ms + 1);
-    API_STEPS(req, get_source);
-    api_old_submit(req, "source", VIEW_PRIVATE, req->name, &m.base, 0);
-}
-
-void channel_erase_source(struct api_request *req)
-{
-    if (api_private(req, PRIVATE_BODY(PULL), req->name) != NULL) {
-        api_old_erase_private(req, PRIVATE_BODY(PULL), req->name);
+    if (api_submit(req, "source", VIEW_PRIVATE, req->name, &m.base, 0)) {
+        get_source(req);
     }
 }
 
-/* Each begins with what other nodes have acknowledged. */
-static void after_barrier(struct api_request *req, api_step next)
+bool channel_erase_source(struct api_request *req)
 {
-    char key[PRIVATE_KEY_MAX];
-    private_key(PRIVATE_BODY(PULL), req->name, key);
-    API_STEPS(req, next);
-    api_old_catch_up(req, VIEW_PRIVATE, key);
+    if (api_private(req, PRIVATE_BODY(PULL), req->name) != NULL) {
+        return api_erase_private(req, PRIVATE_BODY(PULL), req->name);
+    }
+    return !req->answered;
 }
 
-static void begin_put(struct api_request *req)
+static void delete_source(struct api_request *req)
 {
-    after_barrier(req, put_source);
-    API_STEPS(req, api_old_await_rules);
-}
-
-static void begin_delete(struct api_request *req)
-{
-    API_STEPS(req, get_source);
-    after_barrier(req, channel_erase_source);
+    if (catch_up_with_source(req) && channel_erase_source(req)) {
+        get_source(req);
+    }
 }
 
 static const struct field source_fields[] = {
@@ -154,17 +153,17 @@ static const struct field source_fields[] = {
 const struct endpoint api_pull[] = {
     API_ROW("GET", "/api/channels/NAME/pull", API_OWNER, AT_HOME, UNCACHED, get_source, NULL,
             "Pull", "the camera or other source that the channel fetches, and its status"),
-    API_ROW("PUT", "/api/channels/NAME/pull", API_OWNER, AT_HOME, NO_PURGE, begin_put,
+    API_ROW("PUT", "/api/channels/NAME/pull", API_OWNER, AT_HOME, NO_PURGE, put_source,
             source_fields, "Pull",
             "sets, pauses or resumes the source; only its server is shown again",
             .limit = LIMIT_CHANNEL_CHANGES),
-    API_ROW("DELETE", "/api/channels/NAME/pull", API_OWNER, AT_HOME, NO_PURGE, begin_delete, NULL,
+    API_ROW("DELETE", "/api/channels/NAME/pull", API_OWNER, AT_HOME, NO_PURGE, delete_source, NULL,
             "Pull", "removes the source and erases its URL", .pass = true),
     API_ROW("GET", "/api/admin/channels/NAME/pull", API_OPERATOR, AT_HOME, UNCACHED, get_source,
             NULL, "Pull", "the source of any channel"),
-    API_ROW("PUT", "/api/admin/channels/NAME/pull", API_OPERATOR, AT_HOME, NO_PURGE, begin_put,
+    API_ROW("PUT", "/api/admin/channels/NAME/pull", API_OPERATOR, AT_HOME, NO_PURGE, put_source,
             source_fields, "Pull", "sets, pauses or resumes the source of any channel"),
     API_ROW("DELETE", "/api/admin/channels/NAME/pull", API_OPERATOR, AT_HOME, NO_PURGE,
-            begin_delete, NULL, "Pull", "removes the source of any channel"),
+            delete_source, NULL, "Pull", "removes the source of any channel"),
     {0},
 };

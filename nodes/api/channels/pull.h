@@ -6,6 +6,6 @@
 
 /* Its server, or null. */
 json_t *channel_export_source(struct api_request *req);
-void channel_erase_source(struct api_request *req);
+bool channel_erase_source(struct api_request *req);
 
 #endif

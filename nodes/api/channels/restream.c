@@ -20,16 +20,17 @@ static json_t *target_json(const struct stream_target *t)
 /* --- The list --- */
 
 /* Of a target that the ingest node says nothing about. */
-static const char *assumed_state(const struct api_request *req)
+static const char *assumed_state(const struct api_request *req,
+                                 const struct ingest_figures *figures)
 {
-    if (lifecycle_live(req->views, req->name) == NULL || req->remote_status == CALL_NOT_SERVED) {
+    if (lifecycle_live(req->views, req->name) == NULL || figures->rc == CALL_NOT_SERVED) {
         return "offline";
     }
-    return req->remote_status == 0 ? "connecting" : "unknown";
+    return figures->rc == 0 ? "connecting" : "unknown";
 }
 
-static json_t *status_json(struct api_request *req, const struct stream_target *t,
-                           bool beyond_limit)
+static json_t *status_json(struct api_request *req, const struct ingest_figures *figures,
+                           const struct stream_target *t, bool beyond_limit)
 {
     const char *problem = beyond_limit ? "limit" : NULL;
     if (t->to.port == 0) {
@@ -40,24 +41,24 @@ static json_t *status_json(struct api_request *req, const struct stream_target *
     bool paused = t->paused || problem != NULL;
     json_t *one = target_json(t);
     (void)json_object_update_new(one, json_pack("{s:s, s:s?, s:i, s:i, s:i}", "state",
-                                                paused ? "paused" : assumed_state(req), "problem",
-                                                problem, "sent_bytes", 0, "dropped_frames", 0,
-                                                "failures", 0));
+                                                paused ? "paused" : assumed_state(req, figures),
+                                                "problem", problem, "sent_bytes", 0,
+                                                "dropped_frames", 0, "failures", 0));
     if (!paused) {
-        (void)json_object_update(one,
-                                 json_object_get(json_object_get(req->remote, "restream"), t->id));
+        (void)json_object_update(
+            one, json_object_get(json_object_get(figures->json, "restream"), t->id));
     }
     return one;
 }
 
-static void reply_targets(struct api_request *req)
+static void reply_targets(struct api_request *req, const struct ingest_figures *figures)
 {
     struct stream_target all[CONFIG_TARGETS_MAX];
     int max = (int)req->node->config->restream_targets_max;
     int n = stream_targets_get(req->node, req->name, all);
     json_t *list = json_array();
     for (int i = 0; i < n; i++) {
-        (void)json_array_append_new(list, status_json(req, &all[i], i >= max));
+        (void)json_array_append_new(list, status_json(req, figures, &all[i], i >= max));
     }
     api_reply_query(req, n, "targets",
                     json_pack("{s:o, s:i}", "targets", list, "targets_max", max));
@@ -65,31 +66,31 @@ static void reply_targets(struct api_request *req)
 
 static void get_targets(struct api_request *req)
 {
-    if (api_find_channel(req, NULL)) {
-        API_STEPS(req, reply_targets);
-        channel_ask_ingest(req);
+    struct ingest_figures figures;
+    if (api_find_channel(req, NULL) && channel_ask_ingest(req, &figures)) {
+        reply_targets(req, &figures);
     }
 }
 
 /* --- Changes --- */
 
 /* Without a server, the record erases the target. */
-static void put_record(struct api_request *req, const char *id, const Weir__PrivateTarget *m)
+static bool put_record(struct api_request *req, const char *id, const Weir__PrivateTarget *m)
 {
     char name[2 * PRIVATE_NAME_MAX];
     (void)snprintf(name, sizeof(name), "%s.%s", req->name, id);
-    api_old_submit(req, "target", VIEW_PRIVATE, name, &m->base, 0);
+    return api_submit(req, "target", VIEW_PRIVATE, name, &m->base, 0);
 }
 
-static void store_added(struct api_request *req)
+static void store_added(struct api_request *req, const struct stream_target *t)
 {
-    const struct stream_target *t = req->state;
     Weir__PrivateTarget m = WEIR__PRIVATE_TARGET__INIT;
     m.server = api_seal(req, t->to.server, strlen(t->to.server));
     m.key = api_seal(req, t->to.key, strlen(t->to.key));
     m.created_ms = api_now_ms(req);
-    api_prepare(req, 200, target_json(t));
-    put_record(req, t->id, &m);
+    if (put_record(req, t->id, &m)) {
+        api_reply(req, 200, target_json(t));
+    }
 }
 
 /* The stream would displace its own encoder. */
@@ -129,7 +130,7 @@ static void post_target(struct api_request *req)
         api_field_error(req, "key", 400, "target",
                         "This is the channel's own key. Enter that of the other platform.");
     }
-    struct stream_target *added = api_old_state(req, sizeof(*added));
+    struct stream_target *added = api_alloc(req, sizeof(*added));
     json_t *ids = api_own_json(req, json_array());
     if (req->answered) {
         return;
@@ -139,9 +140,10 @@ static void post_target(struct api_request *req)
     }
     *added = t;
     (void)snprintf(added->id, sizeof(added->id), "%08x", (unsigned)env_random_u64(req->node->env));
-    API_STEPS(req, store_added);
-    api_old_limit_count(req, LIMIT_TARGETS, req->name, added->id, ids,
-                        config->restream_targets_max);
+    if (api_limit_count(req, LIMIT_TARGETS, req->name, added->id, ids,
+                        config->restream_targets_max)) {
+        store_added(req, added);
+    }
 }
 
 /* NULL: it was answered. */
@@ -158,29 +160,37 @@ static void put_target(struct api_request *req)
 {
     bool paused = api_flag(req, "paused", false);
     Weir__PrivateTarget *m = find_target(req);
-    if (m != NULL) {
-        m->paused = paused;
-        api_prepare(req, 200, json_pack("{s:s, s:b}", "id", req->id, "paused", paused));
-        put_record(req, req->id, m);
+    if (m == NULL) {
+        return;
+    }
+    m->paused = paused;
+    if (put_record(req, req->id, m)) {
+        api_reply(req, 200, json_pack("{s:s, s:b}", "id", req->id, "paused", paused));
     }
 }
 
 static void delete_target(struct api_request *req)
 {
-    if (find_target(req) != NULL) {
-        api_prepare(req, 200, json_pack("{s:s, s:b}", "id", req->id, "deleted", 1));
-        api_old_limit_release(req, LIMIT_TARGETS, req->name, req->id);
-        put_record(req, req->id, &(Weir__PrivateTarget)WEIR__PRIVATE_TARGET__INIT);
+    if (find_target(req) == NULL) {
+        return;
+    }
+    api_start_limit_release(req, LIMIT_TARGETS, req->name, req->id);
+    if (put_record(req, req->id, &(Weir__PrivateTarget)WEIR__PRIVATE_TARGET__INIT)) {
+        api_reply(req, 200, json_pack("{s:s, s:b}", "id", req->id, "deleted", 1));
     }
 }
 
-void channel_erase_targets(struct api_request *req)
+bool channel_erase_targets(struct api_request *req)
 {
     struct stream_target all[CONFIG_TARGETS_MAX];
-    int n = stream_targets_get(req->node, req->name, all);
-    if (api_check(req, n, "targets") && n > 0) {
-        API_STEPS(req, channel_erase_targets);
-        put_record(req, all[0].id, &(Weir__PrivateTarget)WEIR__PRIVATE_TARGET__INIT);
+    for (;;) {
+        int n = stream_targets_get(req->node, req->name, all);
+        if (n <= 0) {
+            return api_check(req, n, "targets");
+        }
+        if (!put_record(req, all[0].id, &(Weir__PrivateTarget)WEIR__PRIVATE_TARGET__INIT)) {
+            return false;
+        }
     }
 }
 

@@ -155,12 +155,12 @@ static bool parse_member(struct api_request *req, const struct channel_setting *
     return !req->answered;
 }
 
-static void store(struct api_request *req, const struct channel_setting *s,
-                  const struct setting_value *value)
+static void start_store(struct api_request *req, const struct channel_setting *s,
+                        const struct setting_value *value)
 {
     struct setting_record record;
     channel_setting_record(s, req->name, value, &record);
-    api_old_submit(req, "setting", VIEW_PRIVATE, record.name, &record.body.base, 0);
+    api_start_submit(req, "setting", VIEW_PRIVATE, record.name, &record.body.base, 0);
 }
 
 /* Nothing is stored unless all members are valid. */
@@ -182,10 +182,12 @@ static void put_settings(struct api_request *req)
     json_object_foreach(req->body, name, member)
     {
         if (parse_member(req, channel_setting_find(name), &value)) {
-            store(req, channel_setting_find(name), &value);
+            start_store(req, channel_setting_find(name), &value);
         }
     }
-    API_STEPS(req, get_settings);
+    if (api_await(req, "record")) {
+        get_settings(req);
+    }
 }
 
 /* The last word of the path is the setting. */
@@ -193,41 +195,49 @@ static void put_one(struct api_request *req)
 {
     const struct channel_setting *s = channel_setting_find(strrchr(req->endpoint->path, '/') + 1);
     struct setting_value value;
-    if (parse_member(req, s, &value) && api_find_channel(req, NULL)) {
-        api_prepare(req, 200, json_pack("{s:o}", s->name, channel_setting_json(s, &value)));
-        store(req, s, &value);
+    if (!parse_member(req, s, &value) || !api_find_channel(req, NULL)) {
+        return;
+    }
+    start_store(req, s, &value);
+    if (api_await(req, "record")) {
+        api_reply(req, 200, json_pack("{s:o}", s->name, channel_setting_json(s, &value)));
     }
 }
 
-static void erase(struct api_request *req, const struct channel_setting *s)
+static void start_erase(struct api_request *req, const struct channel_setting *s)
 {
     struct setting_value value;
     channel_setting_get(req->node, s, req->name, &value);
     if (value.text[0] != '\0') {
-        store(req, s, &(const struct setting_value){0});
+        start_store(req, s, &(const struct setting_value){0});
     }
 }
 
-void channel_erase_settings(struct api_request *req)
+bool channel_erase_settings(struct api_request *req)
 {
     for (const struct channel_setting *s = channel_settings; s->name != NULL; s++) {
-        erase(req, s);
+        start_erase(req, s);
     }
-    erase(req, &hold_setting);
-    erase(req, &hold_attempts_setting);
+    start_erase(req, &hold_setting);
+    start_erase(req, &hold_attempts_setting);
+    return api_await(req, "record");
 }
 
-void channel_erase_refusal(struct api_request *req)
+bool channel_erase_refusal(struct api_request *req)
 {
-    erase(req, &refusal_setting);
+    start_erase(req, &refusal_setting);
+    return api_await(req, "record");
 }
 
 static void delete_shown_name(struct api_request *req)
 {
-    if (api_find_channel(req, NULL)) {
-        api_prepare(req, 200, json_pack("{s:s}", "channel", req->name));
-        staff_record(req, "remove_channel_name", "", req->name, "");
-        erase(req, channel_setting_find(CHANNEL_NAME_SETTING));
+    if (!api_find_channel(req, NULL)) {
+        return;
+    }
+    staff_start_record(req, "remove_channel_name", "", req->name, "");
+    start_erase(req, channel_setting_find(CHANNEL_NAME_SETTING));
+    if (api_await(req, "record")) {
+        api_reply(req, 200, json_pack("{s:s}", "channel", req->name));
     }
 }
 

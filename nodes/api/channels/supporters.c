@@ -11,19 +11,19 @@
 #define SLICE_FOLLOWERS 32
 
 /* Without `limit`, the answer is the first page of the greatest size. */
-static struct api_list *begin_list(struct api_request *req, const char *what, api_list_step step)
+static void send_list(struct api_request *req, const char *what, api_list_step step)
 {
     struct api_list *list =
-        api_find_channel(req, NULL) ? api_old_list_paged(req, what, step) : NULL;
+        api_find_channel(req, NULL) ? api_list_new_paged(req, what, step) : NULL;
     if (list == NULL) {
-        return NULL;
+        return;
     }
     if (list->cursor[0] != '\0' && !name_valid(list->cursor)) {
         API_MALFORMED(req, "after", "`next` of the page before was expected");
     }
     list->limit = list->limit == 0 ? API_PAGE_MAX : list->limit;
     memcpy(list->channel, req->name, sizeof(list->channel));
-    return list;
+    api_list_send(list);
 }
 
 static int add_person(struct api_list *l, const char *user, json_t *row)
@@ -56,7 +56,7 @@ static int followers_step(struct api_list *l)
 
 static void get_followers(struct api_request *req)
 {
-    (void)begin_list(req, "followers", followers_step);
+    send_list(req, "followers", followers_step);
 }
 
 /* --- Subscribers --- */
@@ -84,7 +84,7 @@ static int subscribers_step(struct api_list *l)
 
 static void get_subscribers(struct api_request *req)
 {
-    (void)begin_list(req, "subscribers", subscribers_step);
+    send_list(req, "subscribers", subscribers_step);
 }
 
 const struct endpoint api_supporters[] = {

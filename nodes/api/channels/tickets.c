@@ -212,8 +212,9 @@ static void post_ticket(struct api_request *req)
     if (api_has(req, "password") && user[0] == '\0' && watch_is_protected(req->views, "")) {
         api_error(req, 403, "private_site", "this site is private: log in first");
     } else if (api_has(req, "password")) {
-        API_STEPS(req, check_password);
-        api_old_limit_client(req, LIMIT_WATCH_PASSWORDS);
+        if (api_limit_client(req, LIMIT_WATCH_PASSWORDS)) {
+            check_password(req);
+        }
     } else if (!is_protected(req, subject)) {
         api_reply(req, 200, json_pack("{s:n}", "ticket"));
     } else if (!offer_login(req, subject, channel_password_at_hand(req))) {
@@ -267,9 +268,8 @@ static json_t *addresses_json(const char *site, const char *channel, uint64_t br
         json_sprintf("%s/%s/vod/%016" PRIx64 "?ticket=%s", site, channel, broadcast, ticket));
 }
 
-static void reply_addresses(struct api_request *req)
+static void reply_addresses(struct api_request *req, const struct watch_ticket *ticket)
 {
-    const struct watch_ticket *ticket = req->state;
     char text[WATCH_TICKET_SIZE], site[CONFIG_URL_MAX];
     watch_ticket_write(req->node->config, req->name, ticket, text);
     site_url(req->node, site);
@@ -279,17 +279,10 @@ static void reply_addresses(struct api_request *req)
     api_reply(req, 201, answer);
 }
 
-static void take_signing(struct api_request *req)
-{
-    struct watch_ticket *ticket = req->state;
-    ticket->signing = (uint64_t)req->detail;
-}
-
 /* Only the first URL after a change of the audience writes a record. */
-static void find_signing(struct api_request *req, const struct account_audience *channel,
-                         const struct account_audience *video)
+static bool find_signing(struct api_request *req, const struct account_audience *channel,
+                         const struct account_audience *video, struct watch_ticket *ticket)
 {
-    struct watch_ticket *ticket = req->state;
     const struct lifecycle_channel *live = lifecycle_live(req->views, req->name);
     char first_period[AUDIENCE_SCOPE_SIZE];
     Weir__AddressSign m = WEIR__ADDRESS_SIGN__INIT;
@@ -301,18 +294,25 @@ static void find_signing(struct api_request *req, const struct account_audience 
         live->broadcast.since_ms < channel->live_since_ms) {
         m.since_ms = live->broadcast.since_ms; /* the live playlist still has its segments */
     }
-    if (accounts_find_signing(req->views, &m, &ticket->signing) != 0) {
-        API_STEPS(req, take_signing);
-        api_old_submit(req, "channel", VIEW_ACCOUNTS, req->name, &m.base, 0);
+    if (accounts_find_signing(req->views, &m, &ticket->signing) == 0) {
+        return true;
     }
+    if (!api_submit(req, "channel", VIEW_ACCOUNTS, req->name, &m.base, 0)) {
+        return false;
+    }
+    ticket->signing = (uint64_t)req->detail;
+    return true;
 }
 
-static void sign_address(struct api_request *req)
+static void post_address(struct api_request *req)
 {
     struct account_audience channel, video;
+    /* Another home may have changed the audience a moment ago. */
+    if (!api_try_catch_up(req, VIEW_ACCOUNTS, req->name)) {
+        return;
+    }
     uint32_t seconds = api_number(req, "seconds", ADDRESS_DEFAULT_S);
-    struct watch_ticket *ticket = api_alloc(req, sizeof(*ticket));
-    if (ticket == NULL || !api_find_channel(req, NULL) ||
+    if (!api_find_channel(req, NULL) ||
         !api_check(req, accounts_audience(req->views, req->name, &channel), "channel")) {
         return;
     }
@@ -321,51 +321,44 @@ static void sign_address(struct api_request *req)
     if (req->answered || !api_check(req, rc, "broadcast")) {
         return;
     }
-    *ticket = (struct watch_ticket){.kind = WATCH_TICKET_ADDRESS,
-                                    .expires_ms = api_now_ms(req) + seconds * 1000ll,
-                                    .proof = channel.address_epoch,
-                                    .extra = broadcast};
+    struct watch_ticket ticket = {.kind = WATCH_TICKET_ADDRESS,
+                                  .expires_ms = api_now_ms(req) + seconds * 1000ll,
+                                  .proof = channel.address_epoch,
+                                  .extra = broadcast};
     if (!accounts_is_for_team(req->views, &channel) && !accounts_is_for_team(req->views, &video)) {
-        ticket->tier = WATCH_ADDRESS_NOT_FOR_TEAM;
+        ticket.tier = WATCH_ADDRESS_NOT_FOR_TEAM;
     }
-    req->state = ticket;
-    API_STEPS(req, reply_addresses);
-    if (views_support(req->views, VIEW_ACCOUNTS, req->name, SIGNING_RULES)) {
-        find_signing(req, &channel, &video);
+    if (views_support(req->views, VIEW_ACCOUNTS, req->name, SIGNING_RULES) &&
+        !find_signing(req, &channel, &video, &ticket)) {
+        return;
     }
+    reply_addresses(req, &ticket);
 }
 
-/* Another home may have changed the audience a moment ago. */
-static void post_address(struct api_request *req)
-{
-    API_STEPS(req, sign_address);
-    api_old_try_catch_up(req, VIEW_ACCOUNTS, req->name);
-}
-
-static void end_addresses(struct api_request *req)
+static bool end_addresses(struct api_request *req)
 {
     Weir__AudienceSet m = WEIR__AUDIENCE_SET__INIT;
     m.channel = req->name;
     m.ends_addresses = true;
-    api_old_submit(req, "channel", VIEW_ACCOUNTS, req->name, &m.base, 0);
+    return api_submit(req, "channel", VIEW_ACCOUNTS, req->name, &m.base, 0);
 }
 
 static void delete_addresses(struct api_request *req)
 {
-    if (api_require_rules(req, VIEW_ACCOUNTS, req->name, AUDIENCE_RULES)) {
-        api_prepare(req, 200, json_object());
-        end_addresses(req);
+    if (api_require_rules(req, VIEW_ACCOUNTS, req->name, AUDIENCE_RULES) && end_addresses(req)) {
+        api_reply(req, 200, json_object());
     }
 }
 
-void channel_end_first_addresses(struct api_request *req)
+bool channel_end_first_addresses(struct api_request *req)
 {
     struct account_audience a;
     if (api_check(req, accounts_audience(req->views, req->name, &a), "channel") &&
         a.address_epoch == 0 &&
         views_support(req->views, VIEW_ACCOUNTS, req->name, AUDIENCE_RULES)) {
-        end_addresses(req);
+        return end_addresses(req);
     }
+    return !req->answered;
 }
 
 /* --- The URL of the alerts --- */
@@ -386,9 +379,9 @@ static void post_alerts_address(struct api_request *req)
     m.channel = req->name;
     m.renews = api_flag(req, "renew", false);
     if (api_find_channel(req, NULL) &&
-        api_require_rules(req, VIEW_ACCOUNTS, req->name, SIGNING_RULES)) {
-        API_STEPS(req, reply_alerts);
-        api_old_submit(req, "channel", VIEW_ACCOUNTS, req->name, &m.base, 0);
+        api_require_rules(req, VIEW_ACCOUNTS, req->name, SIGNING_RULES) &&
+        api_submit(req, "channel", VIEW_ACCOUNTS, req->name, &m.base, 0)) {
+        reply_alerts(req);
     }
 }
 

@@ -11,14 +11,14 @@
 
 #define FINISH_AFTER_MS 30000 /* by then, most requests without a failure have ended */
 
-static void submit_step(struct api_request *req, Weir__ChannelTrash__Step step, int64_t until_ms,
+static bool submit_step(struct api_request *req, Weir__ChannelTrash__Step step, int64_t until_ms,
                         uint64_t accepted)
 {
     Weir__ChannelTrash m = WEIR__CHANNEL_TRASH__INIT;
     m.name = req->name;
     m.step = step;
     m.until_ms = until_ms;
-    api_old_submit(req, "channel", VIEW_ACCOUNTS, req->name, &m.base, accepted);
+    return api_submit(req, "channel", VIEW_ACCOUNTS, req->name, &m.base, accepted);
 }
 
 static bool has_trash(const struct api_request *req)
@@ -29,30 +29,33 @@ static bool has_trash(const struct api_request *req)
 
 /* --- Erasing --- */
 
-static void forbid_restoring(struct api_request *req)
-{
-    submit_step(req, WEIR__CHANNEL_TRASH__STEP__ERASE, 0, ACCEPT(CLOSED));
-}
-
 /* The job comes first, so that an erasure that has begun is always finished. */
-void channel_begin_erasure(struct api_request *req)
+bool channel_begin_erasure(struct api_request *req)
 {
-    if (has_trash(req)) {
-        API_STEPS(req, forbid_restoring);
-        api_old_job_request(req, &job_erase_channel, req->name, (uint64_t)api_now_ms(req),
-                            FINISH_AFTER_MS);
+    if (!has_trash(req)) {
+        return !req->answered;
     }
+    return api_job_request(req, &job_erase_channel, req->name, (uint64_t)api_now_ms(req),
+                           FINISH_AFTER_MS) &&
+           submit_step(req, WEIR__CHANNEL_TRASH__STEP__ERASE, 0, ACCEPT(CLOSED));
 }
 
 static void erase_now(struct api_request *req)
 {
-    api_prepare(req, 200, json_pack("{s:s}", "deleted", req->name));
-    API_STEPS(req, channel_begin_erasure, owned_erase_channel);
+    if (staff_record(req, "erase_channel", "", req->name, "") && channel_begin_erasure(req) &&
+        owned_erase_channel(req)) {
+        api_reply(req, 200, json_pack("{s:s}", "deleted", req->name));
+    }
 }
 
-static void erase_if_begun(struct api_request *req)
+/* A channel that was restored, or deleted again later, is left alone. */
+static void expire(struct api_request *req)
 {
     struct account_channel ch;
+    if (!submit_step(req, WEIR__CHANNEL_TRASH__STEP__EXPIRE, (int64_t)req->task->id,
+                     ACCEPT(FENCED) | ACCEPT(CLOSED) | ACCEPT(NOT_FOUND))) {
+        return;
+    }
     int rc = accounts_channel(req->views, req->name, &ch);
     if (rc == WEIR_ENOTFOUND || !api_check(req, rc, "channel")) {
         return;
@@ -62,14 +65,6 @@ static void erase_if_begun(struct api_request *req)
     } else if (ch.closed) {
         owned_sweep_channel(req);
     }
-}
-
-/* A channel that was restored, or deleted again later, is left alone. */
-static void expire(struct api_request *req)
-{
-    API_STEPS(req, erase_if_begun);
-    submit_step(req, WEIR__CHANNEL_TRASH__STEP__EXPIRE, (int64_t)req->task->id,
-                ACCEPT(FENCED) | ACCEPT(CLOSED) | ACCEPT(NOT_FOUND));
 }
 
 const struct api_job job_erase_channel = {.kind = TASK_ERASE_CHANNEL, .run = expire};
@@ -94,32 +89,31 @@ static void reply_trashed(struct api_request *req)
     api_reply(req, 200, answer);
 }
 
-static void put_into_trash(struct api_request *req)
+static void put_into_trash(struct api_request *req, uint32_t keep_ms)
 {
-    const int64_t *until_ms = req->state;
-    API_STEPS(req, owned_suspend_channel, reply_trashed);
-    submit_step(req, WEIR__CHANNEL_TRASH__STEP__PUT, *until_ms, ACCEPT(EXISTS));
+    const int64_t until_ms = api_now_ms(req) + keep_ms;
+    staff_start_record(req, "delete_channel", "", req->name, "");
+    if (api_job_request(req, &job_erase_channel, req->name, (uint64_t)until_ms, keep_ms) &&
+        submit_step(req, WEIR__CHANNEL_TRASH__STEP__PUT, until_ms, ACCEPT(EXISTS)) &&
+        owned_suspend_channel(req)) {
+        reply_trashed(req);
+    }
 }
 
 static void delete_channel(struct api_request *req)
 {
     struct account_channel ch;
     const uint32_t keep_ms = api_flag(req, "now", false) ? 0 : site_trash_ms(req->node);
-    int64_t *until_ms = api_old_state(req, sizeof(*until_ms));
-    if (until_ms == NULL || !api_find_channel(req, &ch) ||
+    if (!api_find_channel(req, &ch) ||
         !api_require_rules(req, VIEW_ACCOUNTS, req->name, VIEW_RULES_8)) {
         return;
     }
     if (keep_ms == 0 || accounts_channel_state(req->views, &ch) == ACCOUNT_CLOSED) {
-        API_STEPS(req, erase_now);
-        staff_record(req, "erase_channel", "", req->name, "");
+        erase_now(req);
     } else if (!has_trash(req)) {
         api_error(req, 503, "unavailable", "the trash works once all nodes run this version");
     } else {
-        *until_ms = api_now_ms(req) + keep_ms;
-        API_STEPS(req, put_into_trash);
-        staff_record(req, "delete_channel", "", req->name, "");
-        api_old_job_request(req, &job_erase_channel, req->name, (uint64_t)*until_ms, keep_ms);
+        put_into_trash(req, keep_ms);
     }
 }
 
@@ -134,30 +128,24 @@ static bool find_in_trash(struct api_request *req)
     return !req->answered;
 }
 
-static void check_restored(struct api_request *req)
+static void post_restore(struct api_request *req)
 {
+    if (!find_in_trash(req) ||
+        !submit_step(req, WEIR__CHANNEL_TRASH__STEP__RESTORE, 0, ACCEPT(EXISTS) | ACCEPT(CLOSED))) {
+        return;
+    }
     if (req->verdict == VERDICT_CLOSED) {
         api_error(req, 409, "erased", "%s is being erased, and can't be restored any more",
                   req->name);
-    } else {
-        staff_record(req, "undelete_channel", "", req->name, "");
-    }
-}
-
-static void post_restore(struct api_request *req)
-{
-    if (find_in_trash(req)) {
-        api_prepare(req, 200, json_pack("{s:s}", "restored", req->name));
-        API_STEPS(req, check_restored);
-        submit_step(req, WEIR__CHANNEL_TRASH__STEP__RESTORE, 0, ACCEPT(EXISTS) | ACCEPT(CLOSED));
+    } else if (staff_record(req, "undelete_channel", "", req->name, "")) {
+        api_reply(req, 200, json_pack("{s:s}", "restored", req->name));
     }
 }
 
 static void delete_trashed(struct api_request *req)
 {
     if (find_in_trash(req)) {
-        API_STEPS(req, erase_now);
-        staff_record(req, "erase_channel", "", req->name, "");
+        erase_now(req);
     }
 }
 
@@ -175,7 +163,7 @@ static int list_step(struct api_list *l)
 
 static void get_trash(struct api_request *req)
 {
-    (void)api_old_list_paged(req, "channels", list_step);
+    api_list_send(api_list_new_paged(req, "channels", list_step));
 }
 
 const struct endpoint api_channel_trash[] = {

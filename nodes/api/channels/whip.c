@@ -22,9 +22,6 @@
 _Static_assert(NODE_DIGITS + WHIP_SECRET_SIZE == ENDPOINT_ID_SIZE, "a session's id");
 
 struct offer {
-    struct whip_nodes nodes;
-    unsigned n_tried;
-    uint32_t asked_id;
     uint32_t full_id; /* of a node that would displace another account's encoder; 0: none */
     char failure[ERROR_TEXT_MAX]; /* "": none of them has the port */
 };
@@ -54,30 +51,23 @@ static void refuse_with(struct api_request *req, int status, const char *code, c
 
 /* --- The offer --- */
 
-static void offer_to_next(struct api_request *req);
-
-static void on_answer(void *data, int rc, const void *message)
+/* Answers the request, unless that node can't take the stream now. */
+static void take_reply(struct api_request *req, struct offer *o, uint32_t node_id,
+                       const Weir__WhipOfferReply *reply)
 {
-    struct api_request *req = data;
-    struct offer *o = req->state;
-    const Weir__WhipOfferReply *reply = message;
     char location[128];
-    if (rc == 0 && reply->status == 201) {
+    if (reply->status == 201) {
         (void)snprintf(location, sizeof(location),
-                       "Location: " SESSIONS_PATH "%08" PRIx32 "%.32s\r\n", o->asked_id,
+                       "Location: " SESSIONS_PATH "%08" PRIx32 "%.32s\r\n", node_id,
                        reply->session);
         respond(req, 201, SDP, location, reply->text);
-    } else if (rc == 0 && reply->status != 503) {
+    } else if (reply->status != 503) {
         api_error(req, (int)reply->status, reply->status == 403 ? "refused" : "bad_offer", "%s",
                   reply->text);
     } else {
-        if (rc == 0) {
-            (void)str_shorten(o->failure, sizeof(o->failure), "%s", reply->text);
-            o->full_id = reply->could_displace ? o->asked_id : o->full_id;
-        }
-        API_STEPS(req, offer_to_next);
+        (void)str_shorten(o->failure, sizeof(o->failure), "%s", reply->text);
+        o->full_id = reply->could_displace ? node_id : o->full_id;
     }
-    api_resume(req);
 }
 
 static bool asks_for_backup(struct api_request *req)
@@ -100,9 +90,14 @@ static bool find_asked_host(struct api_request *req, struct config_address *ret_
     return str_copy_n(ret_address->host, sizeof(ret_address->host), host.name, host.len);
 }
 
-static void send_offer(struct api_request *req, const struct config_node *to, bool needs_free_slot)
+/* False: the request is answered, also with a session. */
+static bool send_offer(struct api_request *req, struct offer *o, uint32_t node_id,
+                       bool needs_free_slot)
 {
-    struct offer *o = req->state;
+    const struct config_node *to = node_with_id(req->node, node_id);
+    if (to == NULL) {
+        return true;
+    }
     Weir__WhipOfferRequest m = WEIR__WHIP_OFFER_REQUEST__INIT;
     struct config_address site = {0};
     struct config_address asked = {0};
@@ -124,43 +119,41 @@ static void send_offer(struct api_request *req, const struct config_node *to, bo
     }
     m.backup = asks_for_backup(req);
     m.needs_free_slot = needs_free_slot;
-    o->asked_id = to->id;
-    api_old_call(req, to, &m.base, on_answer);
-}
-
-static void offer_to_next(struct api_request *req)
-{
-    struct offer *o = req->state;
-    while (req->ex != NULL && o->n_tried < o->nodes.n) {
-        const struct config_node *to = node_with_id(req->node, o->nodes.ids[o->n_tried++]);
-        if (to != NULL) {
-            send_offer(req, to, true);
-            return;
-        }
+    struct api_called called;
+    if (api_call(req, to, &m.base, &called) && called.rc == 0) {
+        take_reply(req, o, node_id, called.reply);
     }
-    const struct config_node *full = o->full_id != 0 ? node_with_id(req->node, o->full_id) : NULL;
-    o->full_id = 0;
-    if (req->ex != NULL && full != NULL) {
-        send_offer(req, full, false);
-    } else if (o->failure[0] != '\0') {
-        refuse_with(req, 503, "unavailable", o->failure, "Retry-After: 2\r\n");
-    } else {
-        api_error(req, 501, "no_whip", "This site has no port for WHIP. Use RTMP.");
-    }
+    return !req->answered;
 }
 
 /* The client may stream to req->name. */
-static void start_offer(struct api_request *req)
+static void offer_to_nodes(struct api_request *req)
 {
-    struct offer *o = api_old_state(req, sizeof(*o));
-    if (o == NULL || !api_require_type(req, SDP)) {
+    struct offer o = {0};
+    if (!api_require_type(req, SDP)) {
         return;
     }
-    o->nodes = whip_nodes(req->node);
-    if (o->nodes.is_offered) {
-        (void)snprintf(o->failure, sizeof(o->failure), "No server takes WHIP now, try again.");
+    const struct whip_nodes nodes = whip_nodes(req->node);
+    if (nodes.is_offered) {
+        (void)snprintf(o.failure, sizeof(o.failure), "No server takes WHIP now, try again.");
     }
-    offer_to_next(req);
+    for (unsigned i = 0; req->ex != NULL && i < nodes.n; i++) {
+        if (!send_offer(req, &o, nodes.ids[i], true)) {
+            return;
+        }
+    }
+    while (req->ex != NULL && o.full_id != 0) {
+        const uint32_t full_id = o.full_id;
+        o.full_id = 0;
+        if (!send_offer(req, &o, full_id, false)) {
+            return;
+        }
+    }
+    if (o.failure[0] != '\0') {
+        refuse_with(req, 503, "unavailable", o.failure, "Retry-After: 2\r\n");
+    } else {
+        api_error(req, 501, "no_whip", "This site has no port for WHIP. Use RTMP.");
+    }
 }
 
 /* --- Who may stream --- */
@@ -173,6 +166,11 @@ static bool find_key(const struct api_request *req, char ret_key[ACCOUNT_SECRET_
 
 static void refuse_key(struct api_request *req)
 {
+    const uint64_t delay_us =
+        auth_failed(req->node->auth, "whip", http_peer(req->ex), "wrong stream key");
+    if (!api_sleep(req, delay_us)) {
+        return;
+    }
     refuse_with(req, 401, "unauthorized",
                 "Wrong stream key. Copy the channel's current key into the encoder's bearer token.",
                 "WWW-Authenticate: Bearer\r\n");
@@ -186,11 +184,9 @@ static void check_key(struct api_request *req)
     int rc = find_key(req, key) ? accounts_by_stream_key(req->views, key, &channel) : WEIR_EAUTH;
     if (rc == 0 || channel.suspended) {
         memcpy(req->name, channel.name, sizeof(req->name));
-        start_offer(req);
+        offer_to_nodes(req);
     } else if (rc == WEIR_EAUTH && req->ex != NULL) {
-        API_STEPS(req, refuse_key);
-        api_old_sleep(req,
-                      auth_failed(req->node->auth, "whip", http_peer(req->ex), "wrong stream key"));
+        refuse_key(req);
     } else {
         (void)api_check(req, rc, "stream key");
     }
@@ -202,7 +198,7 @@ static void check_login(struct api_request *req, const char *channel)
 {
     static const struct field sdp[] = {SMALL_FILE("sdp", "application/sdp"), {0}};
     static const struct endpoint row = API_ROW("POST", WHIP_PATH, API_OWNER, AT_ANY, NO_PURGE,
-                                               start_offer, sdp, "201 " SDP, "", .pass = true);
+                                               offer_to_nodes, sdp, "201 " SDP, "", .pass = true);
     struct endpoint_call call = {.role = req->api, .endpoint = &row};
     api_name_parse(channel, call.name);
     if (call.name[0] == '\0') {
@@ -220,16 +216,16 @@ static void post_offer(struct api_request *req)
     const char *channel = api_query(req, "channel");
     char key[ACCOUNT_SECRET_MAX];
     struct account_channel known;
-    if (find_key(req, key)) {
-        API_STEPS(req, check_key);
-        if (accounts_by_stream_key(req->views, key, &known) != 0 && api_within_budget(req)) {
-            api_old_catch_up(req, VIEW_ACCOUNTS, NULL); /* the key may be new */
-        }
-    } else if (channel != NULL) {
+    const bool has_key = find_key(req, key);
+    if (!has_key && channel != NULL) {
         check_login(req, channel);
-    } else {
-        check_key(req);
+        return;
     }
+    const bool may_be_new = has_key && accounts_by_stream_key(req->views, key, &known) != 0;
+    if (may_be_new && (!api_within_budget(req) || !api_catch_up(req, VIEW_ACCOUNTS, NULL))) {
+        return;
+    }
+    check_key(req);
 }
 
 static void describe(struct api_request *req)
@@ -249,10 +245,8 @@ static bool is_end(const struct api_request *req)
     return strcmp(req->endpoint->method, "DELETE") == 0;
 }
 
-static void on_session(void *data, int rc, const void *message)
+static void reply_session(struct api_request *req, int rc, const Weir__WhipSessionReply *reply)
 {
-    struct api_request *req = data;
-    const Weir__WhipSessionReply *reply = message;
     if (rc == 0 && reply->found && is_end(req)) {
         api_reply(req, 200, json_pack("{s:b}", "ended", true));
     } else if (rc == 0 && reply->is_restart) {
@@ -263,7 +257,6 @@ static void on_session(void *data, int rc, const void *message)
         bool is_gone = rc == 0 || rc == CALL_NOT_SERVED;
         (void)api_check(req, is_gone ? WEIR_ENOTFOUND : WEIR_EUNAVAILABLE, "session");
     }
-    api_resume(req);
 }
 
 static void call_session(struct api_request *req)
@@ -281,7 +274,10 @@ static void call_session(struct api_request *req)
     if (req->ex != NULL && strcmp(req->endpoint->method, "PATCH") == 0) {
         m.fragment.data = (uint8_t *)(uintptr_t)http_request_body(req->ex, &m.fragment.len);
     }
-    api_old_call(req, to, &m.base, on_session);
+    struct api_called called;
+    if (api_call(req, to, &m.base, &called)) {
+        reply_session(req, called.rc, called.reply);
+    }
 }
 
 /* ICE-lite needs no candidates. "If-Match: *" is no sign of a restart: some always send it. */
