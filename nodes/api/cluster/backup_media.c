@@ -100,16 +100,12 @@ static void list_recordings(struct api_request *req)
 }
 
 /* An outdated list would make the backup take files for removed. */
-static void catch_up_then(struct api_request *req, api_step step)
+static bool catch_up_for_first_page(struct api_request *req)
 {
     if (views_partitions(req->views, VIEW_LIFECYCLE) == 0) {
-        (void)api_check(req, WEIR_EUNAVAILABLE, "recordings");
-        return;
+        return api_check(req, WEIR_EUNAVAILABLE, "recordings");
     }
-    API_STEPS(req, step);
-    if (api_query(req, "after") == NULL) {
-        api_old_catch_up(req, VIEW_LIFECYCLE, req->name);
-    }
+    return api_query(req, "after") != NULL || api_catch_up(req, VIEW_LIFECYCLE, req->name);
 }
 
 /* A page ends with its partition, because the next one has other homes. */
@@ -142,9 +138,9 @@ static void list_at_home(struct api_request *req)
         (void)api_check(req, n_partitions == 0 ? WEIR_EUNAVAILABLE : WEIR_EINVAL, "recordings");
         return;
     }
-    if (!api_hand_to_partition(req, &home_recordings, VIEW_LIFECYCLE, place.partition)) {
-        API_STEPS(req, list_partition);
-        api_old_catch_up_partition(req, VIEW_LIFECYCLE, place.partition);
+    if (!api_hand_to_partition(req, &home_recordings, VIEW_LIFECYCLE, place.partition) &&
+        api_catch_up_partition(req, VIEW_LIFECYCLE, place.partition)) {
+        list_partition(req);
     }
 }
 
@@ -155,8 +151,8 @@ static void get_recordings(struct api_request *req)
     }
     if (req->name[0] == '\0') {
         list_at_home(req);
-    } else {
-        catch_up_then(req, list_recordings);
+    } else if (catch_up_for_first_page(req)) {
+        list_recordings(req);
     }
 }
 
@@ -248,8 +244,8 @@ static void list_files(struct api_request *req)
 
 static void get_files(struct api_request *req)
 {
-    if (backup_require_own(req)) {
-        catch_up_then(req, list_files);
+    if (backup_require_own(req) && catch_up_for_first_page(req)) {
+        list_files(req);
     }
 }
 
@@ -300,6 +296,7 @@ static void get_bytes(struct api_request *req)
             on_bytes(req, rc, NULL);
         }
     }
+    api_await(req, "store");
 }
 
 const struct endpoint api_backup_media[] = {

@@ -59,14 +59,15 @@ static int find_oldest(void *data, const Weir__PrivateRecord *record)
     return 0;
 }
 
-static void forget_oldest(struct api_request *req)
+static bool forget_oldest(struct api_request *req)
 {
     struct oldest oldest = {0};
     int rc = private_each(req->views, PRIVATE_BODY(BACKUP), find_oldest, &oldest);
     if (rc == 0 && oldest.n > 1 &&
         (oldest.n > BACKUP_REPORTS_MAX || oldest.reported_ms < api_now_ms(req) - FORGET_MS)) {
-        api_old_erase_private(req, PRIVATE_BODY(BACKUP), oldest.name);
+        return api_erase_private(req, PRIVATE_BODY(BACKUP), oldest.name);
     }
+    return true;
 }
 
 static void store_report(struct api_request *req)
@@ -92,10 +93,9 @@ static void store_report(struct api_request *req)
     {
         copied[m.n_copied++] = offsets_of(req, topic, list);
     }
-    if (api_require_rules(req, VIEW_PRIVATE, req->id, VIEW_RULES_9)) {
-        api_prepare(req, 200, json_object());
-        API_STEPS(req, forget_oldest);
-        api_old_submit(req, "backup", VIEW_PRIVATE, req->id, &m.base, 0);
+    if (api_require_rules(req, VIEW_PRIVATE, req->id, VIEW_RULES_9) &&
+        api_submit(req, "backup", VIEW_PRIVATE, req->id, &m.base, 0) && forget_oldest(req)) {
+        api_reply(req, 200, json_object());
     }
 }
 
@@ -106,12 +106,15 @@ static void store_failure(struct api_request *req)
     char name[PRIVATE_NAME_MAX + 1];
     bool is_known = backup_find_by_target(&reports, api_text_or(req, "target", NULL), name);
     Weir__PrivateRecord *record = is_known ? api_private(req, PRIVATE_BODY(BACKUP), name) : NULL;
-    api_prepare(req, 200, json_object());
-    if (record != NULL && api_require_rules(req, VIEW_PRIVATE, record->name, VIEW_RULES_10)) {
+    if (record != NULL) {
         record->backup->failing = true;
         record->backup->reported_ms = api_now_ms(req);
-        api_old_submit(req, "backup", VIEW_PRIVATE, record->name, &record->backup->base, 0);
+        if (!api_require_rules(req, VIEW_PRIVATE, record->name, VIEW_RULES_10) ||
+            !api_submit(req, "backup", VIEW_PRIVATE, record->name, &record->backup->base, 0)) {
+            return;
+        }
     }
+    api_reply(req, 200, json_object());
 }
 
 /* With many partitions, a report is longer than other bodies may be. */
@@ -120,10 +123,14 @@ static void put_report(struct api_request *req)
     if (!backup_require_own(req)) {
         return;
     }
+    api_parse_body(req);
+    if (req->answered) {
+        return;
+    }
     if (strcmp(req->id, "failing") == 0) {
-        API_STEPS(req, api_parse_body, store_failure);
+        store_failure(req);
     } else {
-        API_STEPS(req, api_parse_body, store_report);
+        store_report(req);
     }
 }
 

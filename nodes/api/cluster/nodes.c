@@ -11,6 +11,7 @@
 #define CALLED_MAX 64 /* for further nodes, the controller's word is enough */
 
 struct node_rows {
+    struct api_request *req;
     json_t *counts;              /* count_homes */
     json_t *reported;            /* nodes_ask_problems */
     uint32_t called[CALLED_MAX]; /* ids of the first rows */
@@ -19,13 +20,12 @@ struct node_rows {
 static void on_state(void *data, uint32_t node_id, int rc, const void *message)
 {
     const Weir__NodeStateReply *reply = message;
-    const struct api_request *req = data;
-    const struct node_rows *rows = req->state;
+    const struct node_rows *rows = data;
     size_t index = 0;
     while (rows->called[index] != node_id) {
         index++;
     }
-    json_t *row = json_array_get(json_object_get(req->prepared, "nodes"), index);
+    json_t *row = json_array_get(json_object_get(rows->req->prepared, "nodes"), index);
     bool is_up = rc == 0 || rc == CALL_NOT_SERVED || rc == WEIR_EAUTH;
     (void)json_object_set_new(row, "up", json_boolean(is_up));
     if (rc == 0) {
@@ -38,9 +38,8 @@ static void on_state(void *data, uint32_t node_id, int rc, const void *message)
 /* For nodes that are not called, can't be reached from here, or lack the role `api`. */
 static void on_problems(void *data)
 {
-    struct api_request *req = data;
-    const struct node_rows *rows = req->state;
-    const json_t *list = json_object_get(req->prepared, "nodes");
+    const struct node_rows *rows = data;
+    const json_t *list = json_object_get(rows->req->prepared, "nodes");
     for (size_t i = 0; i < json_array_size(list); i++) {
         json_t *row = json_array_get(list, i);
         const char *name = json_string_value(json_object_get(row, "name"));
@@ -54,7 +53,7 @@ static void on_problems(void *data)
             (void)json_object_set_new(row, "problem", json_string(fault));
         }
     }
-    api_resume(req);
+    api_resume(rows->req);
 }
 
 static void on_quorum(void *data, unsigned total, unsigned with_quorum)
@@ -99,8 +98,8 @@ static json_t *row_of(const struct config_node *n, const struct front_node *fron
 /* True: the node is called for its state. */
 static bool add_row(void *data, uint32_t node_id)
 {
-    const struct api_request *req = data;
-    struct node_rows *rows = req->state;
+    struct node_rows *rows = data;
+    const struct api_request *req = rows->req;
     const struct config_node *n = node_with_id(req->node, node_id);
     json_t *list = json_object_get(req->prepared, "nodes");
     size_t index = json_array_size(list);
@@ -118,22 +117,25 @@ static bool add_row(void *data, uint32_t node_id)
 static void get_nodes(struct api_request *req)
 {
     const Weir__NodeStateRequest request = WEIR__NODE_STATE_REQUEST__INIT;
-    struct node_rows *rows = api_old_state(req, sizeof(*rows));
+    struct node_rows rows = {.req = req};
     const struct upgrade upgrade = homes_upgrade(req->node->homes);
     api_prepare(req, 200, json_pack("{s:[], s:o*}", "nodes", "upgrade", upgrade_json(&upgrade)));
-    if (rows == NULL || req->prepared == NULL || !api_wait(req)) {
+    if (req->prepared == NULL || !api_wait(req)) {
         return;
     }
     if (!api_check(req, nodes_quorum(req->node, on_quorum, req), "nodes")) {
         api_resume(req);
     }
-    rows->reported = api_own_json(req, json_object());
+    rows.reported = api_own_json(req, json_object());
     if (api_wait(req) &&
-        !api_check(req, nodes_ask_problems(req->node, rows->reported, on_problems, req), "nodes")) {
+        !api_check(req, nodes_ask_problems(req->node, rows.reported, on_problems, &rows),
+                   "nodes")) {
         api_resume(req);
     }
-    rows->counts = api_own_json(req, count_homes(req->node->homes));
-    api_old_fanout(req, &request.base, (struct fanout_events){.wants = add_row, .each = on_state});
+    rows.counts = api_own_json(req, count_homes(req->node->homes));
+    api_fanout(req, &request.base,
+               (struct fanout_events){.data = &rows, .wants = add_row, .each = on_state});
+    api_await(req, "nodes"); /* a refused fan-out has not waited for the other two */
 }
 
 const struct endpoint api_nodes[] = {

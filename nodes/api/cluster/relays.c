@@ -16,6 +16,7 @@
 #define COMMAND_MAX (CONFIG_NODES_MAX * (CONFIG_URL_MAX + 1) + 256)
 
 struct addition {
+    struct api_request *req;
     char name[ACCOUNT_RELAY_NAME_MAX + 1], region[ACCOUNT_RELAY_NAME_MAX + 1];
     char upstream_region[ACCOUNT_RELAY_NAME_MAX + 1];
     char public_url[CONFIG_URL_MAX], token[ACCOUNT_RELAY_TOKEN_SIZE];
@@ -25,32 +26,22 @@ struct addition {
 
 /* --- The list --- */
 
-static void reply_list(struct api_request *req)
-{
-    api_reply(req, 200, json_pack("{s:o}", "relays", relays_json(req->node->relays)));
-}
-
 /* Without a reply, the list still has each relay's state. */
-static void on_figures(void *data, int rc, const void *reply)
+static bool fetch_figures(struct api_request *req)
 {
-    struct api_request *req = data;
-    if (rc == 0) {
-        operator_figures_take(req->node->relays, reply);
+    struct api_called called;
+    if (operator_figures_need_fetch(req->node->relays) &&
+        api_call(req, NULL, &operator_figures_request.base, &called) && called.rc == 0) {
+        operator_figures_take(req->node->relays, called.reply);
     }
-    api_resume(req);
-}
-
-static void fetch_figures(struct api_request *req)
-{
-    if (operator_figures_need_fetch(req->node->relays)) {
-        api_old_call(req, NULL, &operator_figures_request.base, on_figures);
-    }
+    return !req->answered;
 }
 
 static void get_relays(struct api_request *req)
 {
-    API_STEPS(req, fetch_figures, reply_list);
-    api_old_catch_up(req, VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY);
+    if (api_catch_up(req, VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY) && fetch_figures(req)) {
+        api_reply(req, 200, json_pack("{s:o}", "relays", relays_json(req->node->relays)));
+    }
 }
 
 /* --- Trust --- */
@@ -66,18 +57,24 @@ static void finish_change(struct api_request *req, const char *flag, bool value,
         refuse_unknown(req);
         return;
     }
-    api_prepare(req, 200, json_pack("{s:s, s:b}", "name", req->id, flag, value));
     req->tolerant = true;
-    staff_record(req, action, "", "", req->id);
+    if (staff_record(req, action, "", "", req->id)) {
+        api_reply(req, 200, json_pack("{s:s, s:b}", "name", req->id, flag, value));
+    }
 }
 
-static void submit_trust(struct api_request *req, char *name, bool is_trusted)
+static bool submit_change(struct api_request *req, const ProtobufCMessage *change)
+{
+    return api_submit(req, "relay", VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY, change,
+                      ACCEPT(NOT_FOUND) | ACCEPT(MALFORMED));
+}
+
+static bool submit_trust(struct api_request *req, char *name, bool is_trusted)
 {
     Weir__RelayTrust m = WEIR__RELAY_TRUST__INIT;
     m.name = name;
     m.trusted = is_trusted;
-    api_old_submit(req, "relay", VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY, &m.base,
-                   ACCEPT(NOT_FOUND) | ACCEPT(MALFORMED));
+    return submit_change(req, &m.base);
 }
 
 static bool is_put(const struct api_request *req)
@@ -85,35 +82,24 @@ static bool is_put(const struct api_request *req)
     return strcmp(req->endpoint->method, "PUT") == 0;
 }
 
-static void finish_trust(struct api_request *req)
-{
-    finish_change(req, "trusted", is_put(req), is_put(req) ? "trust_relay" : "distrust_relay");
-}
-
 static void set_trust(struct api_request *req)
 {
-    if (api_require_rules(req, VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY, VIEW_RULES_10)) {
-        API_STEPS(req, finish_trust);
-        submit_trust(req, req->id, is_put(req));
+    if (api_require_rules(req, VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY, VIEW_RULES_10) &&
+        submit_trust(req, req->id, is_put(req))) {
+        finish_change(req, "trusted", is_put(req), is_put(req) ? "trust_relay" : "distrust_relay");
     }
 }
 
 /* --- Draining --- */
-
-static void finish_drain(struct api_request *req)
-{
-    finish_change(req, "drained", is_put(req), is_put(req) ? "drain_relay" : "undrain_relay");
-}
 
 static void set_drain(struct api_request *req)
 {
     Weir__RelayDrain m = WEIR__RELAY_DRAIN__INIT;
     m.name = req->id;
     m.drained = is_put(req);
-    if (api_require_rules(req, VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY, VIEW_RULES_12)) {
-        API_STEPS(req, finish_drain);
-        api_old_submit(req, "relay", VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY, &m.base,
-                       ACCEPT(NOT_FOUND) | ACCEPT(MALFORMED));
+    if (api_require_rules(req, VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY, VIEW_RULES_12) &&
+        submit_change(req, &m.base)) {
+        finish_change(req, "drained", is_put(req), is_put(req) ? "drain_relay" : "undrain_relay");
     }
 }
 
@@ -228,26 +214,17 @@ static json_t *start_command(const struct api_request *req, const struct additio
     return command;
 }
 
-/* The answer says whether the second record has counted. */
-static void note_trust(struct api_request *req)
+/* The prepared answer says whether this second record has counted. */
+static void trust_added(struct api_request *req, char *name)
 {
-    const struct addition *a = req->state;
-    if (accounts_relay_is_trusted(req->views, a->name)) {
+    if (submit_trust(req, name, true) && accounts_relay_is_trusted(req->views, name)) {
         (void)json_object_set_new(req->prepared, "trusted", json_true());
-        staff_record(req, "trust_relay", "", "", a->name);
+        staff_record(req, "trust_relay", "", "", name);
     }
 }
 
-static void trust_added(struct api_request *req)
+static void finish_addition(struct api_request *req, struct addition *a)
 {
-    struct addition *a = req->state;
-    API_STEPS(req, note_trust);
-    submit_trust(req, a->name, true);
-}
-
-static void finish_addition(struct api_request *req)
-{
-    const struct addition *a = req->state;
     if (req->verdict == VERDICT_EXISTS) {
         api_field_error(req, "name", 409, "exists", "there is a relay named %s; revoke it first",
                         a->name);
@@ -262,34 +239,31 @@ static void finish_addition(struct api_request *req)
                           a->public_url, "region", a->region, "token", a->token, "command",
                           start_command(req, a), "trusted", false));
     req->tolerant = true; /* the token must reach the operator */
-    if (a->is_trusted) {
-        API_STEPS(req, trust_added);
+    if (staff_record(req, "add_relay", "", "", a->name) && a->is_trusted) {
+        trust_added(req, a->name);
     }
-    staff_record(req, "add_relay", "", "", a->name);
 }
 
 /* A relay that has the address of another would be its own parent. */
 static int refuse_same_url(void *data, const Weir__RelayAdd *other)
 {
-    struct api_request *req = data;
-    const struct addition *a = req->state;
+    const struct addition *a = data;
     if (strcmp(other->public_url, a->public_url) == 0 && strcmp(other->name, a->name) != 0) {
-        api_field_error(req, "public", 409, "exists",
+        api_field_error(a->req, "public", 409, "exists",
                         "the relay %s has this address; each needs its own", other->name);
     }
     return 0;
 }
 
-static void submit_addition(struct api_request *req)
+static bool submit_addition(struct api_request *req, struct addition *a)
 {
-    struct addition *a = req->state;
     Weir__RelayAdd m = WEIR__RELAY_ADD__INIT;
     uint8_t random[ACCOUNT_RANDOM_SIZE];
     uint8_t hash[ACCOUNT_HASH_SIZE];
     uint32_t level = a->is_trusted ? VIEW_RULES_10 : VIEW_RULES_9;
     if (!api_require_rules(req, VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY, level) ||
-        !api_check(req, accounts_relays(req->views, refuse_same_url, req), "relays")) {
-        return;
+        !api_check(req, accounts_relays(req->views, refuse_same_url, a), "relays")) {
+        return false;
     }
     env_random(req->node->env, random, sizeof(random));
     account_relay_token_make(a->name, random, a->token, hash);
@@ -298,17 +272,17 @@ static void submit_addition(struct api_request *req)
     m.public_url = a->public_url;
     m.region = a->region;
     m.upstream_region = a->upstream_region;
-    API_STEPS(req, finish_addition);
-    api_old_submit(req, "relay", VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY, &m.base,
-                   ACCEPT(EXISTS) | ACCEPT(LIMIT));
+    return api_submit(req, "relay", VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY, &m.base,
+                      ACCEPT(EXISTS) | ACCEPT(LIMIT));
 }
 
 static void post_relay(struct api_request *req)
 {
-    struct addition *a = api_old_state(req, sizeof(*a));
+    struct addition *a = api_alloc(req, sizeof(*a)); /* it has the token */
     if (a == NULL) {
         return;
     }
+    a->req = req;
     parse_name(req, "name", a->name);
     parse_name(req, "region", a->region);
     parse_name(req, "upstream_region", a->upstream_region);
@@ -317,25 +291,20 @@ static void post_relay(struct api_request *req)
     if (a->region[0] != '\0' && strcmp(a->region, a->upstream_region) == 0) {
         API_MALFORMED(req, "upstream_region", "a region can't fetch from itself");
     }
-    API_STEPS(req, submit_addition);
-    api_old_catch_up(req, VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY);
+    if (api_catch_up(req, VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY) && submit_addition(req, a)) {
+        finish_addition(req, a);
+    }
 }
 
 /* --- Revoking --- */
-
-static void finish_revocation(struct api_request *req)
-{
-    finish_change(req, "revoked", true, "revoke_relay");
-}
 
 static void delete_relay(struct api_request *req)
 {
     Weir__RelayRevoke m = WEIR__RELAY_REVOKE__INIT;
     m.name = req->id;
-    if (api_require_rules(req, VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY, VIEW_RULES_9)) {
-        API_STEPS(req, finish_revocation);
-        api_old_submit(req, "relay", VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY, &m.base,
-                       ACCEPT(NOT_FOUND) | ACCEPT(MALFORMED));
+    if (api_require_rules(req, VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY, VIEW_RULES_9) &&
+        submit_change(req, &m.base)) {
+        finish_change(req, "revoked", true, "revoke_relay");
     }
 }
 

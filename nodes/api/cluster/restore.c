@@ -54,10 +54,9 @@ static void post_stage(struct api_request *req)
     bool is_last = strcmp(api_text(req, "stage"), restore_stage_name(RESTORE_FINISHED)) == 0;
     m.stage = is_last ? RESTORE_FINISHED : RESTORE_CONFIRMED;
     if (require_secret(req) &&
-        api_require_rules(req, VIEW_ACCOUNTS, RESTORE_STATE_KEY, RESTORE_RULES)) {
-        API_STEPS(req, get_state);
-        api_old_submit(req, "restore", VIEW_ACCOUNTS, RESTORE_STATE_KEY, &m.base,
-                       ACCEPT(DUPLICATE));
+        api_require_rules(req, VIEW_ACCOUNTS, RESTORE_STATE_KEY, RESTORE_RULES) &&
+        api_submit(req, "restore", VIEW_ACCOUNTS, RESTORE_STATE_KEY, &m.base, ACCEPT(DUPLICATE))) {
+        get_state(req);
     }
 }
 
@@ -76,12 +75,12 @@ static bool require_fetching(struct api_request *req, Weir__RestoreState *ret_st
     return !req->answered;
 }
 
-static void reply_events(struct api_request *req)
+static void reply_events(struct api_request *req, const json_t *page)
 {
-    json_t *events = json_object_get(req->remote, "data");
+    json_t *events = json_object_get(page, "data");
     api_reply(req, 200,
               json_pack("{s:O, s:b}", "events", events, "more",
-                        json_is_true(json_object_get(req->remote, "has_more"))));
+                        json_is_true(json_object_get(page, "has_more"))));
 }
 
 static void get_events(struct api_request *req)
@@ -94,78 +93,73 @@ static void get_events(struct api_request *req)
     if (!require_fetching(req, &s)) {
         return;
     }
-    API_STEPS(req, reply_events);
-    stripe_list_events(req, s.backup_end_ms / 1000 - DELIVERY_S, after);
+    const json_t *page = stripe_list_events(req, s.backup_end_ms / 1000 - DELIVERY_S, after);
+    if (page != NULL) {
+        reply_events(req, page);
+    }
 }
 
-static void delete_payer(struct api_request *req)
+static bool delete_payer(struct api_request *req, char *name)
 {
-    struct stripe_event *e = req->state;
     Weir__UserDelete m = WEIR__USER_DELETE__INIT;
-    m.user = e->order.user;
+    m.user = name;
     m.by = api_author(req);
-    if (req->verdict == VERDICT_OK) {
-        log_warn("restore_name_reserved", "user=%s", m.user);
-        api_old_submit(req, "account", VIEW_ACCOUNTS, m.user, &m.base, ACCEPT(NOT_FOUND));
-    }
+    log_warn("restore_name_reserved", "user=%s", name);
+    return api_submit(req, "account", VIEW_ACCOUNTS, name, &m.base, ACCEPT(NOT_FOUND));
 }
 
 /* The payer may have signed up after the backup's end. Nobody must inherit the payment. */
-static void reserve_payer(struct api_request *req)
+static bool reserve_payer(struct api_request *req, char *name)
 {
-    struct stripe_event *e = req->state;
     struct account_user known;
     Weir__UserCreate m = WEIR__USER_CREATE__INIT;
-    m.name = m.display_name = e->order.user;
-    if (m.name[0] != '\0' && accounts_user(req->views, m.name, &known) == WEIR_ENOTFOUND) {
-        API_STEPS(req, delete_payer);
-        api_old_submit(req, "account", VIEW_ACCOUNTS, m.name, &m.base, ACCEPT(EXISTS));
+    m.name = m.display_name = name;
+    if (name[0] == '\0' || accounts_user(req->views, name, &known) != WEIR_ENOTFOUND) {
+        return true;
     }
+    if (!api_submit(req, "account", VIEW_ACCOUNTS, name, &m.base, ACCEPT(EXISTS))) {
+        return false;
+    }
+    return req->verdict != VERDICT_OK || delete_payer(req, name);
 }
 
-static void close_channel(struct api_request *req)
+static bool close_channel(struct api_request *req, char *name)
 {
-    struct stripe_event *e = req->state;
     Weir__ChannelClose m = WEIR__CHANNEL_CLOSE__INIT;
-    m.name = e->order.channel;
-    if (req->verdict == VERDICT_OK) {
-        log_warn("restore_name_reserved", "channel=%s", m.name);
-        api_old_submit(req, "channel", VIEW_ACCOUNTS, m.name, &m.base, 0);
-    }
+    m.name = name;
+    log_warn("restore_name_reserved", "channel=%s", name);
+    return api_submit(req, "channel", VIEW_ACCOUNTS, name, &m.base, 0);
 }
 
 /* The same for its channel. Its owner is unknown. */
-static void reserve_channel(struct api_request *req)
+static bool reserve_channel(struct api_request *req, char *name)
 {
-    struct stripe_event *e = req->state;
     struct account_channel known;
     Weir__ChannelCreate m = WEIR__CHANNEL_CREATE__INIT;
-    m.name = m.owner = e->order.channel;
-    if (m.name[0] != '\0' && accounts_channel(req->views, m.name, &known) == WEIR_ENOTFOUND) {
-        API_STEPS(req, close_channel);
-        api_old_submit(req, "channel", VIEW_ACCOUNTS, m.name, &m.base, ACCEPT(EXISTS));
+    m.name = m.owner = name;
+    if (name[0] == '\0' || accounts_channel(req->views, name, &known) != WEIR_ENOTFOUND) {
+        return true;
     }
-}
-
-/* A plan that the booking has stopped already is stopped twice, which the provider allows. */
-static void stop_plan_of_reserved(struct api_request *req)
-{
-    const struct stripe_event *e = req->state;
-    if (plan_standing(req->views, e->order.channel, e->order.user) == ACCOUNT_CLOSED) {
-        stripe_stop_unwanted_plan(req);
+    if (!api_submit(req, "channel", VIEW_ACCOUNTS, name, &m.base, ACCEPT(EXISTS))) {
+        return false;
     }
-}
-
-static void book_event(struct api_request *req)
-{
-    stripe_book_event(req, &home_restored_event);
+    return req->verdict != VERDICT_OK || close_channel(req, name);
 }
 
 static void post_event(struct api_request *req)
 {
     Weir__RestoreState s;
-    if (require_fetching(req, &s)) {
-        API_STEPS(req, book_event, reserve_payer, reserve_channel, stop_plan_of_reserved);
+    if (!require_fetching(req, &s)) {
+        return;
+    }
+    struct stripe_event *e = stripe_book_event(req, &home_restored_event);
+    if (e == NULL || !reserve_payer(req, e->order.user) ||
+        !reserve_channel(req, e->order.channel)) {
+        return;
+    }
+    /* A plan that the booking has stopped already is stopped twice, which the provider allows. */
+    if (plan_standing(req->views, e->order.channel, e->order.user) == ACCOUNT_CLOSED) {
+        stripe_stop_unwanted_plan(req, e);
     }
 }
 

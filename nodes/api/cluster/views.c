@@ -40,6 +40,7 @@ static void reply_hash(struct api_request *req, enum view_topic topic, uint32_t 
     if (rc != 0) {
         on_hash(hash, rc);
     }
+    api_await(req, "hash");
 }
 
 static void reply_offsets(struct api_request *req)
