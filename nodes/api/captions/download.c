@@ -66,9 +66,9 @@ static int put_minutes(struct download *d)
     return rc != 0 ? rc : d->from_ms < whole.to.position_us / 1000;
 }
 
-static bool write_next(struct api_request *req)
+/* False: the file is complete, or the request is answered. */
+static bool write_next(struct api_request *req, struct download *d)
 {
-    struct download *d = req->state;
     const struct recording *r = &d->recording;
     int rc = recording_open(req->views, req->name, node_id_parse(req->id), &d->recording);
     if (rc == 0 && (r->deleted || lifecycle_is_unfinished_upload(&r->broadcast) ||
@@ -82,14 +82,20 @@ static bool write_next(struct api_request *req)
     return api_check(req, rc, "captions") && rc == 1;
 }
 
-static void write_file(struct api_request *req)
+static bool write_file(struct api_request *req, struct download *d)
 {
-    api_old_in_slices(req, write_file, write_next);
+    bool has_more = true;
+    while (has_more) {
+        has_more = write_next(req, d);
+        if (!api_yield(req)) {
+            return false;
+        }
+    }
+    return !req->answered;
 }
 
-static void send_file(struct api_request *req)
+static void send_file(struct api_request *req, const struct download *d)
 {
-    const struct download *d = req->state;
     char headers[256];
     struct http_body *body =
         bytes_error(&d->out) == 0 ? http_body_copy(d->out.data, d->out.len) : NULL;
@@ -110,7 +116,7 @@ void captions_download(struct api_request *req, const char *language)
 {
     const char *times = api_query_text(req, "times");
     const bool reads_trash = api_query_number(req, "trash", 0) != 0;
-    struct download *d = api_old_state(req, sizeof(*d));
+    struct download *d = api_alloc(req, sizeof(*d));
     if (d == NULL || !api_begin_slices(req) || api_own(req, &d->out, release) == NULL) {
         return;
     }
@@ -119,5 +125,7 @@ void captions_download(struct api_request *req, const char *language)
     d->reads_trash = reads_trash;
     bytes_init(&d->out, FILE_BYTES_MAX);
     bytes_printf(&d->out, WEBVTT_FILE_HEADER);
-    API_STEPS(req, write_file, send_file);
+    if (write_file(req, d)) {
+        send_file(req, d);
+    }
 }

@@ -99,7 +99,6 @@ struct track_upload {
     struct caption_report report;
     ProtobufCBinaryData list; /* the part that is stored */
     int64_t n_cues, first_ms;
-    Weir__CaptionTrack m;
 };
 
 static json_t *faults_json(const struct caption_faults *faults)
@@ -132,9 +131,8 @@ static const char *sample_of(struct cursor list)
     return sample;
 }
 
-static void reply_stored(struct api_request *req)
+static void reply_stored(struct api_request *req, const struct track_upload *u)
 {
-    const struct track_upload *u = req->state;
     bool is_unicode = strncmp(u->report.note, "utf-", strlen("utf-")) == 0;
     json_t *json =
         json_pack("{s:s, s:s, s:I, s:I, s:s*}", "language", u->language, "encoding", u->report.note,
@@ -146,11 +144,8 @@ static void reply_stored(struct api_request *req)
     api_reply(req, 200, json);
 }
 
-static void submit_piece(struct api_request *req);
-
-static void check_piece(struct api_request *req)
+static bool check_piece(struct api_request *req, const struct track_upload *u)
 {
-    struct track_upload *u = req->state;
     if (req->verdict == VERDICT_LIMIT) {
         api_error(req, 409, "limit", "a recording has at most %d languages; delete one first",
                   CAPTION_LANGUAGES_MAX);
@@ -161,23 +156,28 @@ static void check_piece(struct api_request *req)
                   "no cue lies within the video: the first one starts at %" PRId64 ":%02d:%02d",
                   u->first_ms / 3600000, (int)(u->first_ms / 60000 % 60),
                   (int)(u->first_ms / 1000 % 60));
-    } else if (u->m.more) {
-        u->m.piece++;
-        submit_piece(req);
-    } else {
-        reply_stored(req);
     }
+    return !req->answered;
 }
 
-static void submit_piece(struct api_request *req)
+static bool submit_pieces(struct api_request *req, struct track_upload *u)
 {
-    struct track_upload *u = req->state;
-    size_t at = (size_t)u->m.piece * CAPTION_PIECE_BYTES, left = u->list.len - at;
-    u->m.cues = (ProtobufCBinaryData){MIN(left, CAPTION_PIECE_BYTES), u->list.data + at};
-    u->m.more = left > CAPTION_PIECE_BYTES;
-    API_STEPS(req, check_piece);
-    api_old_submit(req, "captions", VIEW_LIFECYCLE, req->name, &u->m.base,
-                   ACCEPT(LIMIT) | ACCEPT(FENCED) | ACCEPT(TOO_SHORT));
+    Weir__CaptionTrack m = WEIR__CAPTION_TRACK__INIT;
+    m.broadcast_id = node_id_parse(req->id);
+    m.language = u->language;
+    env_random(req->node->env, &m.upload, sizeof(m.upload));
+    do {
+        size_t at = (size_t)m.piece * CAPTION_PIECE_BYTES, left = u->list.len - at;
+        m.cues = (ProtobufCBinaryData){MIN(left, CAPTION_PIECE_BYTES), u->list.data + at};
+        m.more = left > CAPTION_PIECE_BYTES;
+        if (!api_submit(req, "captions", VIEW_LIFECYCLE, req->name, &m.base,
+                        ACCEPT(LIMIT) | ACCEPT(FENCED) | ACCEPT(TOO_SHORT)) ||
+            !check_piece(req, u)) {
+            return false;
+        }
+        m.piece++;
+    } while (m.more);
+    return true;
 }
 
 /* After an error, the fold decides. */
@@ -207,21 +207,18 @@ static bool require_most_cues(struct api_request *req, const struct track_upload
 }
 
 /* The process is not trusted: the fold checks its list. */
-static void store_track(struct api_request *req)
+static bool read_track(struct api_request *req, ProtobufCBinaryData result, struct track_upload *u)
 {
-    const ProtobufCBinaryData result = ((const struct conversion *)req->state)->result;
-    struct track_upload *u = api_old_state(req, sizeof(*u));
-    if (u == NULL || !read_language(req, u->language)) {
-        return;
+    if (!read_language(req, u->language)) {
+        return false;
     }
     if (!caption_report_parse(result.data, result.len, &u->report)) {
-        (void)api_check(req, WEIR_ECORRUPT, "captions");
-        return;
+        return api_check(req, WEIR_ECORRUPT, "captions");
     }
     struct cursor c = u->report.list;
     if (c.len == 0) {
         api_error(req, 400, "captions", "%s", u->report.note);
-        return;
+        return false;
     }
     u->list = (ProtobufCBinaryData){c.len, result.data + (result.len - c.len)};
     const int64_t length_ms = length_ms_of(req);
@@ -232,15 +229,7 @@ static void store_track(struct api_request *req)
             u->list.len = c.pos;
         }
     }
-    if (!require_most_cues(req, u)) {
-        return;
-    }
-    weir__caption_track__init(&u->m);
-    u->m.broadcast_id = node_id_parse(req->id);
-    u->m.language = u->language;
-    env_random(req->node->env, &u->m.upload, sizeof(u->m.upload));
-    API_STEPS(req, submit_piece);
-    budget_charge_log(req, u->list.len);
+    return require_most_cues(req, u);
 }
 
 static void put_track(struct api_request *req)
@@ -260,9 +249,16 @@ static void put_track(struct api_request *req)
     if (encoding != NULL) {
         (void)str_print(argument, sizeof(argument), "=%s", encoding);
     }
-    API_STEPS(req, store_track);
-    conversion_start_of(req, &kind, encoding != NULL ? argument : language, "captions",
-                        "file with captions");
+    ProtobufCBinaryData result;
+    if (!conversion_start_of(req, &kind, encoding != NULL ? argument : language, "captions",
+                             "file with captions", &result)) {
+        return;
+    }
+    struct track_upload u = {0};
+    if (read_track(req, result, &u) && budget_charge_log(req, u.list.len) &&
+        submit_pieces(req, &u)) {
+        reply_stored(req, &u);
+    }
 }
 
 static void delete_track(struct api_request *req)
@@ -271,9 +267,9 @@ static void delete_track(struct api_request *req)
     Weir__CaptionTrack m = WEIR__CAPTION_TRACK__INIT;
     m.broadcast_id = node_id_parse(req->id);
     m.language = language;
-    if (read_language(req, language) && require_ended(req)) {
-        api_prepare(req, 200, json_pack("{s:s, s:b}", "id", language, "deleted", true));
-        api_old_submit(req, "captions", VIEW_LIFECYCLE, req->name, &m.base, 0);
+    if (read_language(req, language) && require_ended(req) &&
+        api_submit(req, "captions", VIEW_LIFECYCLE, req->name, &m.base, 0)) {
+        api_reply(req, 200, json_pack("{s:s, s:b}", "id", language, "deleted", true));
     }
 }
 

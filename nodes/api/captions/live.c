@@ -59,7 +59,7 @@ static const char *read_id(struct api_request *req)
     return api_text(req, "id");
 }
 
-static void check_verdict(struct api_request *req)
+static bool check_verdict(struct api_request *req)
 {
     if (req->verdict == VERDICT_NOT_FOUND) {
         api_error(req, 409, "not_live", "%s has no live video; a recording takes a file instead",
@@ -74,6 +74,7 @@ static void check_verdict(struct api_request *req)
         api_error(req, 409, "limit", "a broadcast has at most %d languages, with %u MiB each",
                   CAPTION_LANGUAGES_MAX, CAPTION_TRACK_BYTES_MAX >> 20);
     }
+    return !req->answered;
 }
 
 /* The fold decides. This only keeps most refused cues out of the log. */
@@ -87,6 +88,21 @@ static enum verdict likely_verdict(const struct api_request *req)
     bool is_full = captions_stream(req->views, req->name, c->since_ms, &s) == 0 &&
                    s.second == api_now_ms(req) / 1000 && s.in_second >= CAPTION_CUES_PER_S;
     return is_full ? VERDICT_RATE : VERDICT_OK;
+}
+
+static bool submit_cue(struct api_request *req, Weir__CaptionCue m)
+{
+    Weir__PublishedEnd end;
+    req->verdict = likely_verdict(req);
+    if (req->verdict != VERDICT_OK) {
+        return check_verdict(req);
+    }
+    m.published = lifecycle_published_end(published_live(req->node, req->name),
+                                          env_wall_ms(req->node->env), &end);
+    budget_charge_cue(req, strlen(m.text));
+    return api_submit(req, "cue", VIEW_LIFECYCLE, req->name, &m.base,
+                      ACCEPT(NOT_FOUND) | ACCEPT(ORDER) | ACCEPT(RATE) | ACCEPT(LIMIT)) &&
+           check_verdict(req);
 }
 
 static void post_cue(struct api_request *req)
@@ -105,17 +121,9 @@ static void post_cue(struct api_request *req)
         !api_require_rules(req, VIEW_LIFECYCLE, req->name, VIEW_RULES_14)) {
         return;
     }
-    api_prepare(req, 200,
-                json_pack("{s:s, s:s, s:s}", "id", m.id, "language", language, "text", text));
-    API_STEPS(req, check_verdict);
-    req->verdict = likely_verdict(req);
-    if (req->verdict == VERDICT_OK) {
-        Weir__PublishedEnd end;
-        m.published = lifecycle_published_end(published_live(req->node, req->name),
-                                              env_wall_ms(req->node->env), &end);
-        budget_charge_cue(req, strlen(text));
-        api_old_submit(req, "cue", VIEW_LIFECYCLE, req->name, &m.base,
-                       ACCEPT(NOT_FOUND) | ACCEPT(ORDER) | ACCEPT(RATE) | ACCEPT(LIMIT));
+    if (submit_cue(req, m)) {
+        api_reply(req, 200,
+                  json_pack("{s:s, s:s, s:s}", "id", m.id, "language", language, "text", text));
     }
 }
 
