@@ -111,11 +111,12 @@ void upload_download(struct api_request *req, const struct upload *u)
         return;
     }
     put_headers(&headers, req, u);
-    api_old_sleep(req, DURATION_US_MAX);
+    api_start_sleep(req, DURATION_US_MAX);
     d->req = req;
     d->ex = api_take_exchange(req);
     const struct http_flow_events events = {d, on_more, on_done};
     if (d->ex == NULL || !http_respond_flow(d->ex, &entity, u->length, &events)) {
         on_done(d);
     }
+    api_await(req, "download");
 }

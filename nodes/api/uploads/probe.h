@@ -8,7 +8,7 @@
 #include "nodes/api/request.h"
 #include "views/upload/upload.h"
 
-/* Call it after a piece is stored. It may add steps, which replace req->state. */
-void upload_probe_if_due(struct api_request *req, const Weir__UploadPiece *piece);
+/* Call it after a piece is stored. It may wait. False: the request is answered. */
+bool upload_probe_if_due(struct api_request *req, const Weir__UploadPiece *piece);
 
 #endif

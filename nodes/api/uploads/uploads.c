@@ -134,16 +134,14 @@ static void reply_upload(struct api_request *req, int status)
 
 struct creation {
     Weir__UploadCreate record;
-    enum verdict verdict;
     uint64_t originals_bytes;
     struct stream_settings settings;
     struct upload_metadata parsed;
     char metadata[UPLOAD_METADATA_MAX + 1];
 };
 
-static void refuse_for_room(struct api_request *req, enum verdict verdict)
+static bool require_room(struct api_request *req, const struct creation *c, enum verdict verdict)
 {
-    const struct creation *c = req->state;
     if (verdict == VERDICT_RATE) {
         api_error(req, 403, "too_many_uploads",
                   "%s has %d unfinished uploads; wait for one, or cancel one", req->name,
@@ -159,39 +157,26 @@ static void refuse_for_room(struct api_request *req, enum verdict verdict)
                   " MiB left for all its uploads; delete recordings first",
                   howmany(c->record.length, MIB), req->name, c->record.room_bytes / MIB);
     }
+    return !req->answered;
 }
 
-static void reply_created(struct api_request *req)
+/* The audience comes first, so no failure leaves a public recording. */
+static bool submit_creation(struct api_request *req, const struct creation *c)
 {
-    const struct creation *c = req->state;
-    refuse_for_room(req, c->verdict);
-    reply_upload(req, 201);
-}
-
-static void drop_audience_if_refused(struct api_request *req)
-{
-    struct creation *c = req->state;
-    c->verdict = req->verdict;
-    if (c->verdict != VERDICT_OK && c->verdict != VERDICT_DUPLICATE) {
-        const Weir__AudienceSet m = audience_of_draft(req->name, c->record.id, DRAFT_DROPPED);
-        api_old_submit(req, "audience", VIEW_ACCOUNTS, req->name, &m.base, 0);
+    const Weir__AudienceSet begun = audience_of_draft(req->name, c->record.id, DRAFT_BEGUN);
+    if (!api_require_rules(req, VIEW_ACCOUNTS, req->name, AUDIENCE_RULES) ||
+        !api_submit(req, "audience", VIEW_ACCOUNTS, req->name, &begun.base, 0) ||
+        !api_submit(req, "upload", VIEW_LIFECYCLE, req->name, &c->record.base,
+                    ACCEPT(RATE) | ACCEPT(LIMIT) | ACCEPT(DUPLICATE) | ACCEPT(NOT_FOUND))) {
+        return false;
     }
-}
-
-static void submit_creation(struct api_request *req)
-{
-    const struct creation *c = req->state;
-    api_old_submit(req, "upload", VIEW_LIFECYCLE, req->name, &c->record.base,
-                   ACCEPT(RATE) | ACCEPT(LIMIT) | ACCEPT(DUPLICATE) | ACCEPT(NOT_FOUND));
-}
-
-/* This comes first, so no failure leaves a public recording. */
-static void submit_audience(struct api_request *req)
-{
-    const struct creation *c = req->state;
-    const Weir__AudienceSet m = audience_of_draft(req->name, c->record.id, DRAFT_BEGUN);
-    (void)api_require_rules(req, VIEW_ACCOUNTS, req->name, AUDIENCE_RULES);
-    api_old_submit(req, "audience", VIEW_ACCOUNTS, req->name, &m.base, 0);
+    const enum verdict verdict = req->verdict;
+    if (verdict == VERDICT_OK || verdict == VERDICT_DUPLICATE) {
+        return true;
+    }
+    const Weir__AudienceSet dropped = audience_of_draft(req->name, c->record.id, DRAFT_DROPPED);
+    return api_submit(req, "audience", VIEW_ACCOUNTS, req->name, &dropped.base, 0) &&
+           require_room(req, c, verdict);
 }
 
 static bool read_creation(struct api_request *req, struct creation *c)
@@ -247,78 +232,95 @@ static void create(struct api_request *req, struct creation *c)
     c->record.adapts_timing = views_support(req->views, VIEW_LIFECYCLE, req->name, VIEW_RULES_15);
     c->record.segment_ms = config->media_segment_ms;
     (void)snprintf(req->id, sizeof(req->id), "%016" PRIx64, c->record.id);
-    refuse_for_room(req, upload_room_check(&room, c->record.length));
-    API_STEPS(req, submit_audience, submit_creation, drop_audience_if_refused, reply_created);
-    budget_admit_upload(req, c->record.length);
+    if (require_room(req, c, upload_room_check(&room, c->record.length)) &&
+        budget_admit_upload(req, c->record.length) && submit_creation(req, c)) {
+        reply_upload(req, 201);
+    }
 }
 
 static void post_upload(struct api_request *req)
 {
-    struct creation *c = api_old_state(req, sizeof(*c));
-    if (c != NULL && read_creation(req, c)) {
-        create(req, c);
+    struct creation c = {0};
+    if (read_creation(req, &c)) {
+        create(req, &c);
     }
 }
 
 /* --- Pieces --- */
 
-static void reply_appended(struct api_request *req)
-{
-    reply_upload(req, 204);
-}
-
-static void reply_stored(struct api_request *req)
-{
-    if (req->verdict == VERDICT_ORDER) {
-        api_error(req, 409, "offset",
-                  "another request has continued this upload; ask for its offset");
-    } else {
-        API_STEPS(req, reply_appended);
-        upload_probe_if_due(req, req->state);
-    }
-}
+struct replication {
+    struct api_request *req;
+    int status;
+    unsigned n_nodes;
+    char nodes[STORE_NODES_MAX][CONFIG_NAME_MAX]; /* that hold the piece */
+};
 
 static void on_stored(void *data, int status, const char *const *nodes, unsigned n)
 {
-    struct api_request *req = data;
-    Weir__UploadPiece piece = *(Weir__UploadPiece *)req->state;
-    char *names[STORE_NODES_MAX];
-    if (status == WEIR_ENOSPC) {
-        api_error(req, 507, "disk_full", "the disks of this site are full; continue later");
-    } else if (api_check(req, status, "upload")) {
-        for (unsigned i = 0; i < n; i++) {
-            names[i] = message_text(nodes[i]);
-        }
-        piece.nodes = names;
-        piece.n_nodes = n;
-        api_old_submit(req, "upload", VIEW_LIFECYCLE, req->name, &piece.base, ACCEPT(ORDER));
+    struct replication *r = data;
+    r->status = status;
+    r->n_nodes = status == 0 ? n : 0;
+    for (unsigned i = 0; i < r->n_nodes; i++) {
+        (void)snprintf(r->nodes[i], sizeof(r->nodes[i]), "%s", nodes[i]);
     }
-    api_resume(req);
+    api_resume(r->req);
+}
+
+/* Takes the reference to the body. */
+static bool replicate(struct api_request *req, const Weir__UploadPiece *piece,
+                      struct http_body *body, struct replication *ret_replication)
+{
+    char name[LIFECYCLE_OBJECT_MAX + 1];
+    *ret_replication = (struct replication){.req = req};
+    upload_piece_name(piece, name);
+    if (api_wait(req)) {
+        int rc = store_replicate(req->node->store_cluster, req->name, name, 0, body, on_stored,
+                                 ret_replication, NULL);
+        if (rc != 0) {
+            on_stored(ret_replication, rc, NULL, 0);
+        }
+    }
+    http_body_unref(body);
+    if (api_await(req, "store") && ret_replication->status == WEIR_ENOSPC) {
+        api_error(req, 507, "disk_full", "the disks of this site are full; continue later");
+    }
+    return api_check(req, ret_replication->status, "upload");
+}
+
+static bool submit_piece(struct api_request *req, Weir__UploadPiece piece, struct replication *r)
+{
+    char *names[STORE_NODES_MAX];
+    for (unsigned i = 0; i < r->n_nodes; i++) {
+        names[i] = r->nodes[i];
+    }
+    piece.nodes = names;
+    piece.n_nodes = r->n_nodes;
+    if (api_submit(req, "upload", VIEW_LIFECYCLE, req->name, &piece.base, ACCEPT(ORDER)) &&
+        req->verdict == VERDICT_ORDER) {
+        api_error(req, 409, "offset",
+                  "another request has continued this upload; ask for its offset");
+    }
+    return !req->answered;
 }
 
 static void store_piece(struct api_request *req, const struct upload *u)
 {
-    char name[LIFECYCLE_OBJECT_MAX + 1];
     struct http_body *body = http_request_take_body(req->ex);
-    Weir__UploadPiece *piece = api_old_state(req, sizeof(*piece));
-    if (body == NULL || piece == NULL) {
+    Weir__UploadPiece piece = WEIR__UPLOAD_PIECE__INIT;
+    struct replication replication;
+    if (body == NULL) {
         (void)api_check(req, WEIR_ENOMEM, "upload");
-    } else if (api_wait(req)) {
-        weir__upload_piece__init(piece);
-        piece->id = u->id;
-        piece->offset = u->offset;
-        piece->size = (uint32_t)body->len;
-        piece->crc32c = crc32c(0, body->data, body->len);
-        piece->nonce = (uint32_t)env_random_u64(req->node->env);
-        upload_piece_name(piece, name);
-        API_STEPS(req, reply_stored);
-        int rc = store_replicate(req->node->store_cluster, req->name, name, 0, body, on_stored, req,
-                                 NULL);
-        if (rc != 0) {
-            on_stored(req, rc, NULL, 0);
-        }
+        return;
     }
-    http_body_unref(body);
+    piece.id = u->id;
+    piece.offset = u->offset;
+    piece.size = (uint32_t)body->len;
+    piece.crc32c = crc32c(0, body->data, body->len);
+    piece.nonce = (uint32_t)env_random_u64(req->node->env);
+    if (replicate(req, &piece, body, &replication) && submit_piece(req, piece, &replication) &&
+        upload_probe_if_due(req, &piece)) {
+        reply_upload(req, 204);
+    }
 }
 
 /* Runs for each piece of the client's request (net/http/pieces.h). */
@@ -440,20 +442,19 @@ static void serve_options(const struct endpoint_call *call)
 
 /* --- Termination --- */
 
-static void submit_cancellation(struct api_request *req, uint64_t id)
+static bool submit_cancellation(struct api_request *req, uint64_t id)
 {
     Weir__UploadEnd m = WEIR__UPLOAD_END__INIT;
     m.id = id;
     m.how = UPLOAD_CANCELLED;
-    api_old_submit(req, "upload", VIEW_LIFECYCLE, req->name, &m.base, ACCEPT(NOT_FOUND));
+    return api_submit(req, "upload", VIEW_LIFECYCLE, req->name, &m.base, ACCEPT(NOT_FOUND));
 }
 
 static void delete_upload(struct api_request *req)
 {
     struct upload u;
-    if (require_version(req, true) && find_upload(req, &u)) {
-        api_prepare(req, 204, json_object());
-        submit_cancellation(req, u.id);
+    if (require_version(req, true) && find_upload(req, &u) && submit_cancellation(req, u.id)) {
+        api_reply(req, 204, json_object());
     }
 }
 
@@ -463,12 +464,17 @@ static int take_id(void *ret_id, const struct upload *u)
     return 1;
 }
 
-void uploads_erase(struct api_request *req)
+bool uploads_erase(struct api_request *req)
 {
-    uint64_t id = 0;
-    if (api_check(req, uploads_each(req->views, req->name, take_id, &id), "uploads") && id != 0) {
-        API_STEPS(req, uploads_erase);
-        submit_cancellation(req, id);
+    for (;;) {
+        uint64_t id = 0;
+        if (!api_check(req, uploads_each(req->views, req->name, take_id, &id), "uploads") ||
+            id == 0) {
+            return !req->answered;
+        }
+        if (!submit_cancellation(req, id)) {
+            return false;
+        }
     }
 }
 
@@ -517,10 +523,10 @@ static bool has_audio_track(const struct upload *u, uint32_t number)
 static void convert_original(struct api_request *req)
 {
     const uint32_t track = api_number(req, "audio_track", 0);
-    struct creation *c = api_old_state(req, sizeof(*c));
+    struct creation c = {0};
     struct lifecycle_info info;
     struct upload u;
-    if (c == NULL || !find_original(req, &u) ||
+    if (!find_original(req, &u) ||
         !api_check(req, lifecycle_info(req->views, req->name, u.id, &info), "broadcast")) {
         return;
     }
@@ -528,13 +534,13 @@ static void convert_original(struct api_request *req)
         API_MALFORMED(req, "audio_track", "the file has no audio track %" PRIu32, track);
         return;
     }
-    upload_title_of_track(info.title, track, c->parsed.title);
-    weir__upload_create__init(&c->record);
-    c->record.title = c->parsed.title;
-    c->record.length = u.length;
-    c->record.original_id = u.id;
-    c->record.audio_track = track;
-    create(req, c);
+    upload_title_of_track(info.title, track, c.parsed.title);
+    weir__upload_create__init(&c.record);
+    c.record.title = c.parsed.title;
+    c.record.length = u.length;
+    c.record.original_id = u.id;
+    c.record.audio_track = track;
+    create(req, &c);
 }
 
 static int is_converting_file(void *id, const struct upload *u)
@@ -551,9 +557,8 @@ static void delete_original(struct api_request *req)
     int rc = uploads_each(req->views, req->name, is_converting_file, &u.id);
     if (rc == 1) {
         api_error(req, 409, "converting", "the file is being converted again; wait for that");
-    } else if (api_check(req, rc, "uploads")) {
-        api_prepare(req, 200, json_pack("{s:s, s:b}", "id", req->id, "deleted", true));
-        submit_cancellation(req, u.id);
+    } else if (api_check(req, rc, "uploads") && submit_cancellation(req, u.id)) {
+        api_reply(req, 200, json_pack("{s:s, s:b}", "id", req->id, "deleted", true));
     }
 }
 

@@ -6,6 +6,6 @@
 
 /* For the channel req->name, as in nodes/api/accounts/owned.h. */
 json_t *uploads_export(struct api_request *req);
-void uploads_erase(struct api_request *req);
+bool uploads_erase(struct api_request *req);
 
 #endif
