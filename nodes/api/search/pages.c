@@ -1,8 +1,8 @@
 /* The endpoints of the search and of the newest videos.
  *
- *     ask_index --> ask_rights --> take_rows --> respond
- *         ^                            |
- *         +---- rows were hidden ------+
+ *     search_ask --> search_ask_rights --> take_rows --> respond
+ *         ^                                    |
+ *         +-------- rows were hidden ----------+
  *
  * A page is filled with visible rows, and has a `next` only if one more follows. So neither its
  * length nor its cursor tells that a hidden row has matched.
@@ -106,9 +106,8 @@ static json_t *newest_json(const struct page *page)
                      next_json(page, SEARCH_BROADCASTS));
 }
 
-static void respond(struct api_request *req)
+static void respond(struct api_request *req, const struct page *page)
 {
-    const struct page *page = req->state;
     json_t *json = page->query.is_newest ? newest_json(page) : found_json(req->views, page);
     if ((page->is_incomplete && !page->is_filled) || req->is_incomplete) {
         json = json_with_field(json, "incomplete", json_true());
@@ -117,8 +116,6 @@ static void respond(struct api_request *req)
 }
 
 /* --- Rounds --- */
-
-static void ask_index(struct api_request *req);
 
 static bool is_tied(const struct reader *reader, const char *channel)
 {
@@ -131,9 +128,8 @@ static bool is_tied(const struct reader *reader, const char *channel)
 }
 
 /* The user did not ask for the newest videos of a refused channel, but a search may mean it. */
-static bool is_refused(const struct api_request *req, const json_t *row)
+static bool is_refused(const struct api_request *req, const struct page *page, const json_t *row)
 {
-    const struct page *page = req->state;
     const char *channel = search_row_channel(SEARCH_BROADCASTS, row);
     return page->query.is_newest && page->follows != NULL &&
            json_object_get(page->follows, channel) == NULL &&
@@ -141,20 +137,18 @@ static bool is_refused(const struct api_request *req, const json_t *row)
 }
 
 /* True if only an unanswered tie brings the row to the user. */
-static bool is_unasked(const struct api_request *req, const struct search_note *note,
-                       const char *channel)
+static bool is_unasked(const struct api_request *req, const struct page *page,
+                       const struct search_note *note, const char *channel)
 {
-    const struct page *page = req->state;
     return note->is_protected && is_tied(page->reader, channel) &&
            json_object_get(page->follows, channel) == NULL &&
            tie_to_channel(req->views, req->user.name, channel) != TIE_ACCEPTED;
 }
 
 /* These two return false when the list needs no more rows. */
-static bool append_row(struct api_request *req, enum search_list list,
+static bool append_row(struct api_request *req, struct page *page, enum search_list list,
                        const struct search_note *note, json_t *row)
 {
-    struct page *page = req->state;
     struct page_list *l = &page->lists[list];
     if (json_array_size(l->rows) == page->limit) {
         l->has_more = true;
@@ -164,16 +158,15 @@ static bool append_row(struct api_request *req, enum search_list list,
     return api_check(req, json_array_append(l->rows, row) == 0 ? 0 : WEIR_ENOMEM, "search");
 }
 
-static bool spread_row(struct api_request *req, enum search_list list,
+static bool spread_row(struct api_request *req, struct page *page, enum search_list list,
                        const struct search_note *note, json_t *row)
 {
-    struct page *page = req->state;
     struct page_list *l = &page->lists[list];
     struct spread *s = l->spread;
     const char *channel = search_row_channel(list, row);
     const struct channel_owner owner = channel_owner_of(req->node, channel);
     const struct fair_claim claim =
-        fair_claim_of(owner.name, is_unasked(req, note, channel), (int64_t)s->n_offered++);
+        fair_claim_of(owner.name, is_unasked(req, page, note, channel), (int64_t)s->n_offered++);
     l->has_more = s->n_offered > page->limit;
     if (!l->has_more) {
         s->cursors[s->n_offered] = note->behind;
@@ -185,18 +178,18 @@ static bool spread_row(struct api_request *req, enum search_list list,
            (!l->has_more || fair_list_has_room(&s->places, &later));
 }
 
-static void take_list(struct api_request *req, enum search_list list, const json_t *rows)
+static void take_list(struct api_request *req, struct page *page,
+                      const struct search_rights *rights, enum search_list list, const json_t *rows)
 {
-    struct page *page = req->state;
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const struct search_note *note = &page->query.notes[list][i];
         json_t *row = json_array_get(rows, i);
-        if (is_refused(req, row) || !search_admit_row(req, list, note, row)) {
+        if (is_refused(req, page, row) || !search_admit_row(req, rights, list, note, row)) {
             continue;
         }
         page->query.suggests = false;
-        bool needs_more = page->lists[list].spread != NULL ? spread_row(req, list, note, row)
-                                                           : append_row(req, list, note, row);
+        bool needs_more = page->lists[list].spread != NULL ? spread_row(req, page, list, note, row)
+                                                           : append_row(req, page, list, note, row);
         if (!needs_more) {
             page->query.at[list].stage = SEARCH_ENDED;
             return;
@@ -205,13 +198,13 @@ static void take_list(struct api_request *req, enum search_list list, const json
 }
 
 /* Later rounds skip the channels and the audiences that have refused the reader. */
-static void narrow_scopes(const struct api_request *req, struct reader *reader)
+static void narrow_scopes(const struct search_rights *rights, struct reader *reader)
 {
     struct related_channels *related = &reader->related;
     size_t n = 0;
     for (size_t i = 0; i < related->n_tied; i++) {
-        search_note_refusals(req, related->names[i], &reader->refusals);
-        if (!search_refuses_channel(req, related->names[i])) {
+        search_note_refusals(rights, related->names[i], &reader->refusals);
+        if (!search_refuses_channel(rights, related->names[i])) {
             memmove(related->names[n++], related->names[i], sizeof(related->names[i]));
         }
     }
@@ -229,13 +222,14 @@ static bool are_lists_filled(const struct page *page)
     return true;
 }
 
-static void take_rows(struct api_request *req)
+/* True: another round must follow, which the query is ready for. */
+static bool take_rows(struct api_request *req, struct page *page,
+                      const struct search_rights *rights)
 {
-    struct page *page = req->state;
     bool had_rows = false, has_open_list = false, lacks_cursor = false;
     for (enum search_list list = 0; list < SEARCH_LISTS; list++) {
         json_t *rows = json_object_get(page->job.answer, search_list_names[list]);
-        take_list(req, list, rows);
+        take_list(req, page, rights, list, rows);
         bool is_open = page->query.at[list].stage != SEARCH_ENDED;
         had_rows |= json_array_size(rows) > 0;
         has_open_list |= is_open;
@@ -252,29 +246,29 @@ static void take_rows(struct api_request *req)
         page->query.scopes = NULL;
     }
     if (!goes_on || !api_is_awaited(req)) {
-        respond(req);
-        return;
+        return false;
     }
     if (page->reader != NULL) {
-        narrow_scopes(req, page->reader);
+        narrow_scopes(rights, page->reader);
     }
     page->is_filled = has_open_list && are_lists_filled(page);
     page->query.limit = SEARCH_ROWS_MAX;
-    API_STEPS(req, ask_index);
-    api_old_sleep(req, 0);
+    return true;
 }
 
-static void ask_rights(struct api_request *req)
+static bool fill_page(struct api_request *req, struct page *page)
 {
-    const struct page *page = req->state;
-    search_ask_rights(req, &page->query, page->job.answer);
-}
-
-static void ask_index(struct api_request *req)
-{
-    struct page *page = req->state;
-    API_STEPS(req, ask_rights, take_rows);
-    search_ask(req, &page->query, &page->job);
+    do {
+        struct search_rights rights;
+        if (!search_ask(req, &page->query, &page->job) ||
+            !search_ask_rights(req, &page->query, page->job.answer, &rights)) {
+            return false;
+        }
+        if (!take_rows(req, page, &rights)) {
+            break;
+        }
+    } while (api_sleep(req, 0));
+    return !req->answered;
 }
 
 /* --- Requests --- */
@@ -303,10 +297,13 @@ static void read_cursor(struct api_request *req, struct search_query *query)
     keep_only(query, list, at);
 }
 
-static void take_follows(struct api_request *req)
+static bool fetch_follows(struct api_request *req, struct page *page)
 {
-    struct page *page = req->state;
-    const json_t *follows = json_object_get(req->remote, "follows");
+    const json_t *answer = follows_try_recent(req);
+    if (answer == NULL) {
+        return false;
+    }
+    const json_t *follows = json_object_get(answer, "follows");
     page->follows = api_own_json(req, json_object());
     for (size_t i = 0; i < json_array_size(follows); i++) {
         const json_t *name = json_object_get(json_array_get(follows, i), "channel");
@@ -314,6 +311,7 @@ static void take_follows(struct api_request *req)
             (void)api_check(req, WEIR_ENOMEM, "follows");
         }
     }
+    return !req->answered;
 }
 
 static bool begin_spreading(struct api_request *req, struct page *page)
@@ -369,7 +367,7 @@ static bool depends_on_ties(const struct api_request *req, const struct page *pa
            (page->query.is_newest && ties_have_refusal(req->views, req->user.name));
 }
 
-static void begin(struct api_request *req, struct page *page)
+static void serve_page(struct api_request *req, struct page *page)
 {
     page->limit = (unsigned)api_query_number(req, "limit", LIMIT_DEFAULT);
     read_cursor(req, &page->query);
@@ -382,33 +380,35 @@ static void begin(struct api_request *req, struct page *page)
         page->lists[list].rows = api_own_json(req, json_array());
     }
     bool spreads = begin_spreading(req, page);
-    API_STEPS(req, ask_index);
-    if (depends_on_ties(req, page, spreads)) {
-        API_STEPS(req, follows_try_recent, take_follows);
+    if (depends_on_ties(req, page, spreads) && !fetch_follows(req, page)) {
+        return;
+    }
+    if (fill_page(req, page)) {
+        respond(req, page);
     }
 }
 
 static void get_search(struct api_request *req)
 {
     const char *text = api_query_text(req, "q");
-    struct page *page = req->answered ? NULL : api_old_state(req, sizeof(*page));
+    struct page *page = req->answered ? NULL : api_alloc(req, sizeof(*page));
     if (page == NULL) {
         return;
     }
     text_copy(page->query.text, sizeof(page->query.text), text);
     page->query.suggests = true;
-    begin(req, page);
+    serve_page(req, page);
 }
 
 static void get_newest(struct api_request *req)
 {
-    struct page *page = api_old_state(req, sizeof(*page));
+    struct page *page = api_alloc(req, sizeof(*page));
     if (page == NULL) {
         return;
     }
     page->query.is_newest = true;
     keep_only(&page->query, SEARCH_BROADCASTS, (struct search_cursor){.stage = SEARCH_REST});
-    begin(req, page);
+    serve_page(req, page);
 }
 
 #define QUERY_FIELD REQUIRED("q", STRING, .max = SEARCH_QUERY_MAX)

@@ -104,10 +104,10 @@ bool search_hand_over(struct api_request *req)
     return true;
 }
 
-void search_ask(struct api_request *req, struct search_query *query, struct search_job *job)
+bool search_ask(struct api_request *req, struct search_query *query, struct search_job *job)
 {
     if (!api_wait(req)) {
-        return;
+        return false;
     }
     *job = (struct search_job){.data = req, .cb = on_answer, .query = query};
     int rc =
@@ -120,6 +120,7 @@ void search_ask(struct api_request *req, struct search_query *query, struct sear
     if (rc != 0) {
         api_resume(req);
     }
+    return api_await(req, "index");
 }
 
 /* --- The channels of a language --- */
@@ -157,8 +158,8 @@ static bool hand_over_list(struct api_request *req)
     return true;
 }
 
-bool search_names_in_language(struct api_request *req, const char *language, const char *after,
-                              struct search_names *ret_names)
+bool search_start_names_in_language(struct api_request *req, const char *language,
+                                    const char *after, struct search_names *ret_names)
 {
     if (!is_ready(req->api)) {
         ret_names->has_failed = true;

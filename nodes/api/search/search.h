@@ -11,9 +11,9 @@ extern const struct endpoint api_search[]; /* pages.c */
 
 /* True: another node answers the request. */
 bool search_hand_over(struct api_request *req);
-/* Waits for the index. The next step finds job->answer, which the request owns. `query` and `job`
- * must be in the request's memory. */
-void search_ask(struct api_request *req, struct search_query *query, struct search_job *job);
+/* Waits for the index, and sets job->answer, which the request owns. False: the request is
+ * answered. */
+bool search_ask(struct api_request *req, struct search_query *query, struct search_job *job);
 
 #define SEARCH_NAMES_MAX 128
 
@@ -21,10 +21,10 @@ struct search_names {
     json_t *names;   /* the caller's; with fewer than SEARCH_NAMES_MAX, these are the last ones */
     bool has_failed; /* the index can't be asked */
 };
-/* Finds the next listed channels that may have a language, in the order of accounts_channels_after.
- * True: *ret_names is set before the request's next step, or the request was answered. A node
- * without an index forwards the whole request. False: that is impossible too. */
-bool search_names_in_language(struct api_request *req, const char *language, const char *after,
-                              struct search_names *ret_names);
+/* Begins to find the next listed channels that may have a language, in the order of
+ * accounts_channels_after. True: *ret_names is set after the next wait, or the request was
+ * answered. A node without an index forwards the whole request. False: that is impossible too. */
+bool search_start_names_in_language(struct api_request *req, const char *language,
+                                    const char *after, struct search_names *ret_names);
 
 #endif

@@ -115,13 +115,13 @@ static int add_question(json_t *questions, json_t *channels, enum search_list li
     return json_object_set_new(asked, broadcast_of(list, row), json_true()) == 0 ? 0 : WEIR_ENOMEM;
 }
 
-void search_ask_rights(struct api_request *req, const struct search_query *query,
-                       const json_t *answer)
+bool search_ask_rights(struct api_request *req, const struct search_query *query,
+                       const json_t *answer, struct search_rights *ret_rights)
 {
     json_t *channels = api_own_json(req, json_array());
     int rc = 0;
     req->body = api_own_json(req, json_object());
-    req->remote = NULL;
+    *ret_rights = (struct search_rights){.questions = req->body};
     for (enum search_list list = 0; list < SEARCH_LISTS; list++) {
         const json_t *rows = json_object_get(answer, search_list_names[list]);
         for (size_t i = 0; rc == 0 && i < json_array_size(rows); i++) {
@@ -132,31 +132,33 @@ void search_ask_rights(struct api_request *req, const struct search_query *query
         }
     }
     if (api_check(req, rc, "search") && json_array_size(channels) > 0) {
-        api_old_ask_homes_of(req, &home_search_rights, channels);
+        ret_rights->answers = api_ask_homes_of(req, &home_search_rights, channels);
     }
+    return !req->answered;
 }
 
 /* --- Deciding --- */
 
 /* NULL: no home has admitted the user to the channel. */
-static json_t *granted_in(const struct api_request *req, const char *channel)
+static json_t *granted_in(const struct search_rights *rights, const char *channel)
 {
     json_t *granted = NULL;
-    for (size_t i = 0; granted == NULL && i < json_array_size(req->remote); i++) {
-        granted = json_object_get(json_array_get(req->remote, i), channel);
+    for (size_t i = 0; granted == NULL && i < json_array_size(rights->answers); i++) {
+        granted = json_object_get(json_array_get(rights->answers, i), channel);
     }
     return granted;
 }
 
-bool search_refuses_channel(const struct api_request *req, const char *channel)
+bool search_refuses_channel(const struct search_rights *rights, const char *channel)
 {
-    return json_object_get(req->body, channel) != NULL && granted_in(req, channel) == NULL;
+    return json_object_get(rights->questions, channel) != NULL &&
+           granted_in(rights, channel) == NULL;
 }
 
-void search_note_refusals(const struct api_request *req, const char *channel,
+void search_note_refusals(const struct search_rights *rights, const char *channel,
                           struct search_refusals *refusals)
 {
-    const json_t *reaches = json_object_get(granted_in(req, channel), REFUSED);
+    const json_t *reaches = json_object_get(granted_in(rights, channel), REFUSED);
     for (size_t i = 0; i < json_array_size(reaches); i++) {
         const json_int_t reach = json_integer_value(json_array_get(reaches, i));
         search_refusals_add(refusals, channel, (uint32_t)reach);
@@ -164,10 +166,10 @@ void search_note_refusals(const struct api_request *req, const char *channel,
 }
 
 /* Of a channel's two rows, the reader gets one. */
-static bool admit_channel(const struct api_request *req, const char *channel,
-                          const struct search_note *note, json_t *row)
+static bool admit_channel(const struct api_request *req, const struct search_rights *rights,
+                          const char *channel, const struct search_note *note, json_t *row)
 {
-    const json_t *granted = granted_in(req, channel);
+    const json_t *granted = granted_in(rights, channel);
     json_t *stream = json_object_get(granted, STREAM);
     if (note->has_stream && note->is_stream != (stream != NULL)) {
         return false;
@@ -191,8 +193,8 @@ static bool has_hidden_maker(struct views *views, const char *channel, const jso
     return maker != NULL && standing_hides_title(views, channel, maker, created_ms);
 }
 
-static bool shows_video(const struct api_request *req, const char *channel,
-                        const struct search_note *note, const json_t *row)
+static bool shows_video(const struct api_request *req, const struct search_rights *rights,
+                        const char *channel, const struct search_note *note, const json_t *row)
 {
     const char *broadcast = text_of(row, "broadcast");
     int64_t started_ms = json_integer_value(json_object_get(row, "started_ms"));
@@ -201,21 +203,21 @@ static bool shows_video(const struct api_request *req, const char *channel,
         return false;
     }
     if (note->is_protected) {
-        return json_object_get(granted_in(req, channel), broadcast) != NULL;
+        return json_object_get(granted_in(rights, channel), broadcast) != NULL;
     }
     return watch_site_lists_channel(req->views, channel) &&
            watch_broadcast_is_public(req->views, channel, node_id_parse(broadcast), started_ms);
 }
 
-bool search_admit_row(const struct api_request *req, enum search_list list,
-                      const struct search_note *note, json_t *row)
+bool search_admit_row(const struct api_request *req, const struct search_rights *rights,
+                      enum search_list list, const struct search_note *note, json_t *row)
 {
     if (list == SEARCH_CATEGORIES) {
         return true;
     }
     const char *channel = search_row_channel(list, row);
-    bool is_shown = list == SEARCH_CHANNELS ? admit_channel(req, channel, note, row)
-                                            : shows_video(req, channel, note, row);
+    bool is_shown = list == SEARCH_CHANNELS ? admit_channel(req, rights, channel, note, row)
+                                            : shows_video(req, rights, channel, note, row);
     if (is_shown) {
         channel_byline_add(req->views, channel, row);
     }

@@ -9,16 +9,23 @@
 
 extern const struct api_home_step home_search_rights;
 
-/* Asks the homes about the rows of an answer, if any needs that. Replaces req->body. */
-void search_ask_rights(struct api_request *req, const struct search_query *query,
-                       const json_t *answer);
-/* In the next step. False: the reader must not see the row. True: it has its remaining fields. */
-bool search_admit_row(const struct api_request *req, enum search_list list,
-                      const struct search_note *note, json_t *row);
-/* Also then. True: the homes were asked about the channel, and the reader sees nothing of it. */
-bool search_refuses_channel(const struct api_request *req, const char *channel);
-/* Also then. Adds the channel's audiences that have refused the reader. */
-void search_note_refusals(const struct api_request *req, const char *channel,
+/* Both belong to the request. */
+struct search_rights {
+    const json_t *questions;
+    const json_t *answers; /* of the homes; NULL: none was asked */
+};
+
+/* Asks the homes about the rows of an answer, if any needs that. Replaces req->body. False: the
+ * request is answered. */
+bool search_ask_rights(struct api_request *req, const struct search_query *query,
+                       const json_t *answer, struct search_rights *ret_rights);
+/* False: the reader must not see the row. True: it has its remaining fields. */
+bool search_admit_row(const struct api_request *req, const struct search_rights *rights,
+                      enum search_list list, const struct search_note *note, json_t *row);
+/* True: the homes were asked about the channel, and the reader sees nothing of it. */
+bool search_refuses_channel(const struct search_rights *rights, const char *channel);
+/* Adds the channel's audiences that have refused the reader. */
+void search_note_refusals(const struct search_rights *rights, const char *channel,
                           struct search_refusals *refusals);
 
 /* Not for a category. */

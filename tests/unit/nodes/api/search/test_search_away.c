@@ -70,11 +70,11 @@ static void list__is_forwarded_only_while_a_home_of_the_directory_is_up(void **s
     struct api_request req = {.api = &api, .node = &node, .ex = (void *)&node};
     struct search_names names = {0};
     (void)state;
-    assert_false(search_names_in_language(&req, "fi", "", &names));
+    assert_false(search_start_names_in_language(&req, "fi", "", &names));
     assert_true(names.has_failed);
     assert_int_equal(n_forwarded, 0);
     directory_home.is_live = true;
-    assert_true(search_names_in_language(&req, "fi", "", &names));
+    assert_true(search_start_names_in_language(&req, "fi", "", &names));
     assert_int_equal(n_forwarded, 1);
 }
 
