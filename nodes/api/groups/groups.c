@@ -21,10 +21,9 @@ bool group_is_operator(const struct api_request *req)
     return is_admin_route(req) || (req->who.role == ACCOUNT_OPERATOR && req->who.session);
 }
 
-void group_catch_up(struct api_request *req, api_step next)
+bool group_catch_up(struct api_request *req)
 {
-    API_STEPS(req, next);
-    api_old_catch_up(req, VIEW_ACCOUNTS, NULL);
+    return api_catch_up(req, VIEW_ACCOUNTS, NULL);
 }
 
 bool group_find(struct api_request *req, uint64_t id, struct account_group *ret)
@@ -42,12 +41,12 @@ void group_refuse_full(struct api_request *req)
               USER_GROUP_MEMBERS_MAX, GROUP_OWNER_MEMBERS_MAX);
 }
 
-void group_record_action(struct api_request *req, const struct account_group *group)
+void group_start_record_action(struct api_request *req, const struct account_group *group)
 {
     char id[ENDPOINT_ID_SIZE];
     if (group->owner[0] != '\0' && strcmp(group->owner, req->who.user) != 0) {
         (void)snprintf(id, sizeof(id), "%016" PRIx64, group->id);
-        staff_record(req, "change_group", group->owner, "", id);
+        staff_start_record(req, "change_group", group->owner, "", id);
     }
 }
 
@@ -94,7 +93,9 @@ void group_reply(struct api_request *req)
 
 static void get_group(struct api_request *req)
 {
-    group_catch_up(req, group_reply);
+    if (group_catch_up(req)) {
+        group_reply(req);
+    }
 }
 
 struct group_export {
@@ -142,21 +143,14 @@ static void list_groups(struct api_request *req)
 
 static void get_groups(struct api_request *req)
 {
-    group_catch_up(req, list_groups);
+    if (group_catch_up(req)) {
+        list_groups(req);
+    }
 }
 
 /* --- Changing --- */
 
-static void check_stored(struct api_request *req)
-{
-    if (req->verdict == VERDICT_EXISTS) {
-        api_field_error(req, "name", 409, "group_exists", "another group has this name");
-    } else if (req->verdict == VERDICT_LIMIT) {
-        api_error(req, 409, "limit", "at most %d groups; delete one first", USER_GROUPS_MAX);
-    }
-}
-
-static void store_name(struct api_request *req, const struct account_group *group, bool creates)
+static bool store_name(struct api_request *req, const struct account_group *group, bool creates)
 {
     Weir__GroupSet m = WEIR__GROUP_SET__INIT;
     m.owner = message_text(group->owner);
@@ -164,17 +158,24 @@ static void store_name(struct api_request *req, const struct account_group *grou
     m.creates = creates;
     m.name = api_line(req, api_text(req, "name"));
     if (req->answered || !api_check_text(req, "name", m.name)) {
-        return;
+        return false;
     }
     const char *fault = text_fault(m.name);
     if (fault != NULL) {
         API_MALFORMED(req, "name", "%s", fault);
-        return;
+        return false;
     }
-    group_record_action(req, group);
-    API_STEPS(req, check_stored);
-    api_old_submit(req, "group", VIEW_ACCOUNTS, account_group_key(m.owner), &m.base,
-                   ACCEPT(DUPLICATE) | ACCEPT(EXISTS) | ACCEPT(LIMIT));
+    group_start_record_action(req, group);
+    if (!api_submit(req, "group", VIEW_ACCOUNTS, account_group_key(m.owner), &m.base,
+                    ACCEPT(DUPLICATE) | ACCEPT(EXISTS) | ACCEPT(LIMIT))) {
+        return false;
+    }
+    if (req->verdict == VERDICT_EXISTS) {
+        api_field_error(req, "name", 409, "group_exists", "another group has this name");
+    } else if (req->verdict == VERDICT_LIMIT) {
+        api_error(req, 409, "limit", "at most %d groups; delete one first", USER_GROUPS_MAX);
+    }
+    return !req->answered;
 }
 
 static int stop_at_channel(void *data, const char *channel)
@@ -184,15 +185,9 @@ static int stop_at_channel(void *data, const char *channel)
     return 1;
 }
 
-static void reply_created(struct api_request *req)
+static void post_group(struct api_request *req)
 {
-    api_reply(req, 201, group_details(req));
-}
-
-static void create_group(struct api_request *req)
-{
-    struct account_group group = {.id = env_random_u64(req->node->env) | 1U};
-    if (!find_owner(req) ||
+    if (!group_catch_up(req) || !find_owner(req) ||
         !api_require_rules(req, VIEW_ACCOUNTS, account_group_key(req->user.name), GROUP_RULES)) {
         return;
     }
@@ -201,49 +196,37 @@ static void create_group(struct api_request *req)
         api_error(req, 403, "forbidden", "only the owner of a channel can create groups");
         return;
     }
+    struct account_group group = {.id = env_random_u64(req->node->env) | 1U};
     text_copy(group.owner, sizeof(group.owner), req->user.name);
     (void)snprintf(req->id, sizeof(req->id), "%016" PRIx64, group.id);
-    API_STEPS(req, reply_created);
-    store_name(req, &group, true);
-}
-
-static void post_group(struct api_request *req)
-{
-    group_catch_up(req, create_group);
-}
-
-static void rename_group(struct api_request *req)
-{
-    struct account_group group;
-    if (group_find(req, node_id_parse(req->id), &group)) {
-        API_STEPS(req, group_reply);
-        store_name(req, &group, false);
+    if (store_name(req, &group, true)) {
+        api_reply(req, 201, group_details(req));
     }
 }
 
 static void put_group(struct api_request *req)
 {
-    group_catch_up(req, rename_group);
-}
-
-static void remove_group(struct api_request *req)
-{
-    Weir__GroupDelete m = WEIR__GROUP_DELETE__INIT;
     struct account_group group;
-    if (!group_find(req, node_id_parse(req->id), &group)) {
-        return;
+    if (group_catch_up(req) && group_find(req, node_id_parse(req->id), &group) &&
+        store_name(req, &group, false)) {
+        group_reply(req);
     }
-    m.owner = group.owner;
-    m.group = group.id;
-    group_record_action(req, &group);
-    api_prepare(req, 200, group_json(&group));
-    api_old_submit(req, "group", VIEW_ACCOUNTS, account_group_key(m.owner), &m.base,
-                   ACCEPT(NOT_FOUND));
 }
 
 static void delete_group(struct api_request *req)
 {
-    group_catch_up(req, remove_group);
+    Weir__GroupDelete m = WEIR__GROUP_DELETE__INIT;
+    struct account_group group;
+    if (!group_catch_up(req) || !group_find(req, node_id_parse(req->id), &group)) {
+        return;
+    }
+    m.owner = group.owner;
+    m.group = group.id;
+    group_start_record_action(req, &group);
+    if (api_submit(req, "group", VIEW_ACCOUNTS, account_group_key(m.owner), &m.base,
+                   ACCEPT(NOT_FOUND))) {
+        api_reply(req, 200, group_json(&group));
+    }
 }
 
 #define NAME_FIELD                                                                                 \

@@ -13,19 +13,19 @@
 
 /* False for an operator's token without the scope `admin`. */
 bool group_is_operator(const struct api_request *req);
-/* Runs `next` when this node knows all groups and users. */
-void group_catch_up(struct api_request *req, api_step next);
+/* Waits until this node knows all groups and users. */
+bool group_catch_up(struct api_request *req);
 /* A group that the request may manage. False: it was answered. */
 bool group_find(struct api_request *req, uint64_t id, struct account_group *ret);
 /* The group ID, its members and its invitations. NULL: the request was answered. */
 json_t *group_details(struct api_request *req);
-/* A step: responds with those. */
+/* Responds with those. */
 void group_reply(struct api_request *req);
 /* req->user leaves the group, and can't be added again. */
-void group_leave(struct api_request *req, const struct account_group *group);
+bool group_leave(struct api_request *req, const struct account_group *group);
 void group_refuse_full(struct api_request *req);
-/* Records an operator's change of another user's group. */
-void group_record_action(struct api_request *req, const struct account_group *group);
+/* Records an operator's change of another user's group, in parallel with that change. */
+void group_start_record_action(struct api_request *req, const struct account_group *group);
 
 json_t *group_id_json(uint64_t id);
 /* Appends a group to an array: a callback for the views. */

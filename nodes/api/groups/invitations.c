@@ -100,10 +100,10 @@ json_t *invitations_json(struct api_request *req, uint64_t group)
     return json_incref(list.items);
 }
 
-static void list_invitations(struct api_request *req)
+static void get_invitations(struct api_request *req)
 {
     struct dated_list list = by_expiry;
-    if (dated_list_begin(req, &list) &&
+    if (group_catch_up(req) && dated_list_begin(req, &list) &&
         api_require_rules(req, VIEW_ACCOUNTS, account_group_key(""), GROUP_RULES)) {
         collect(req, 0, &list);
         api_reply(req, 200,
@@ -112,20 +112,7 @@ static void list_invitations(struct api_request *req)
     }
 }
 
-static void get_invitations(struct api_request *req)
-{
-    group_catch_up(req, list_invitations);
-}
-
 /* --- Creating --- */
-
-static void check_created(struct api_request *req)
-{
-    if (req->verdict == VERDICT_LIMIT) {
-        api_error(req, 409, "limit", "a group has at most %d invitations; revoke one first",
-                  GROUP_INVITES_MAX);
-    }
-}
 
 static void prepare_answer(struct api_request *req, const struct account_invite *invite,
                            const char *code)
@@ -170,9 +157,13 @@ static void create(struct api_request *req, const struct account_group *group, c
         return;
     }
     prepare_answer(req, &invite, code);
-    group_record_action(req, group);
-    API_STEPS(req, check_created);
-    api_old_submit(req, "invitation", VIEW_ACCOUNTS, key, &m.base, ACCEPT(EXISTS) | ACCEPT(LIMIT));
+    group_start_record_action(req, group);
+    if (api_submit(req, "invitation", VIEW_ACCOUNTS, key, &m.base,
+                   ACCEPT(EXISTS) | ACCEPT(LIMIT)) &&
+        req->verdict == VERDICT_LIMIT) {
+        api_error(req, 409, "limit", "a group has at most %d invitations; revoke one first",
+                  GROUP_INVITES_MAX);
+    }
 }
 
 static void post_invitation(struct api_request *req)
@@ -180,10 +171,13 @@ static void post_invitation(struct api_request *req)
     create(req, &(const struct account_group){0}, "");
 }
 
-static void invite_to_group(struct api_request *req)
+static void post_group_invitation(struct api_request *req)
 {
     struct account_group group;
     char channel[NAME_LEN_MAX + 1];
+    if (!group_catch_up(req)) {
+        return;
+    }
     const char *given = api_text(req, "channel");
     if (!group_find(req, node_id_parse(req->id), &group)) {
         return;
@@ -194,11 +188,6 @@ static void invite_to_group(struct api_request *req)
         return;
     }
     create(req, &group, channel);
-}
-
-static void post_group_invitation(struct api_request *req)
-{
-    group_catch_up(req, invite_to_group);
 }
 
 /* --- Revoking --- */
@@ -216,12 +205,15 @@ static int match_id(void *data, const struct account_invite *invite)
     return strcmp(id_of(invite, id), search->id) == 0;
 }
 
-static void revoke_invitation(struct api_request *req)
+static void delete_invitation(struct api_request *req)
 {
     struct account_group group = {0};
     struct search search = {.id = req->id};
     char digits[GROUP_DIGITS + 1] = "";
     char key[ACCOUNT_INVITE_KEY];
+    if (!group_catch_up(req)) {
+        return;
+    }
     memcpy(digits, req->id, GROUP_DIGITS);
     uint64_t id = node_id_parse(digits);
     bool needs_group = id != 0 || !group_is_operator(req);
@@ -236,14 +228,9 @@ static void revoke_invitation(struct api_request *req)
     Weir__InviteRevoke m = WEIR__INVITE_REVOKE__INIT;
     m.hash = (ProtobufCBinaryData){sizeof(search.found.hash), search.found.hash};
     invitation_key(&group, search.found.hash, key);
-    group_record_action(req, &group);
+    group_start_record_action(req, &group);
     api_prepare(req, 200, invite_json(req->node, &search.found));
-    api_old_submit(req, "invitation", VIEW_ACCOUNTS, key, &m.base, ACCEPT(NOT_FOUND));
-}
-
-static void delete_invitation(struct api_request *req)
-{
-    group_catch_up(req, revoke_invitation);
+    api_submit(req, "invitation", VIEW_ACCOUNTS, key, &m.base, ACCEPT(NOT_FOUND));
 }
 
 #define TERMS                                                                                      \

@@ -32,10 +32,10 @@ static int look_up(struct api_request *req, const char *code, struct joining *re
     return 0;
 }
 
-void joining_catch_up(struct api_request *req, const char *code)
+bool joining_catch_up(struct api_request *req, const char *code)
 {
     struct joining known;
-    api_old_catch_up(req, VIEW_ACCOUNTS, look_up(req, code, &known) == 0 ? known.key : NULL);
+    return api_catch_up(req, VIEW_ACCOUNTS, look_up(req, code, &known) == 0 ? known.key : NULL);
 }
 
 bool joining_is_trusted(struct api_request *req, const char *code)
@@ -67,26 +67,24 @@ bool joining_find(struct api_request *req, const char *code, struct joining *ret
     return api_check(req, rc, "invitation");
 }
 
-static void check_used(struct api_request *req)
-{
-    if (req->verdict != VERDICT_OK && !req->tolerant) {
-        refuse(req, req->verdict);
-    }
-}
-
-static void submit_use(struct api_request *req, struct joining *joining, bool joins)
+static bool submit_use(struct api_request *req, struct joining *joining, bool joins)
 {
     Weir__InviteUse m = WEIR__INVITE_USE__INIT;
     m.hash = (ProtobufCBinaryData){sizeof(joining->invite.hash), joining->invite.hash};
     m.user = req->user.name;
     m.joins = joins;
-    API_STEPS(req, check_used);
-    api_old_submit(req, "invitation", VIEW_ACCOUNTS, joining->key, &m.base, ACCEPT_ANY);
+    if (!api_submit(req, "invitation", VIEW_ACCOUNTS, joining->key, &m.base, ACCEPT_ANY)) {
+        return false;
+    }
+    if (req->verdict != VERDICT_OK && !req->tolerant) {
+        refuse(req, req->verdict);
+    }
+    return !req->answered;
 }
 
-void joining_reserve(struct api_request *req, struct joining *joining)
+bool joining_reserve(struct api_request *req, struct joining *joining)
 {
-    submit_use(req, joining, false);
+    return submit_use(req, joining, false);
 }
 
 static bool is_member(const struct api_request *req, const struct joining *joining)
@@ -95,7 +93,7 @@ static bool is_member(const struct api_request *req, const struct joining *joini
 }
 
 /* For a member who was added by name. */
-static void accept_membership(struct api_request *req, const struct joining *joining)
+static bool accept_membership(struct api_request *req, const struct joining *joining)
 {
     Weir__TieAnswer m = WEIR__TIE_ANSWER__INIT;
     m.user = req->user.name;
@@ -103,18 +101,22 @@ static void accept_membership(struct api_request *req, const struct joining *joi
     m.answer = WEIR__TIE_ANSWER__ANSWER__ACCEPTED;
     if (views_support(req->views, VIEW_ACCOUNTS, joining->key, TIE_RULES) &&
         tie_to_group(req->views, m.user, &joining->group) != TIE_ACCEPTED) {
-        api_old_submit(req, "membership", VIEW_ACCOUNTS, joining->key, &m.base, ACCEPT(NOT_FOUND));
+        return api_submit(req, "membership", VIEW_ACCOUNTS, joining->key, &m.base,
+                          ACCEPT(NOT_FOUND));
     }
+    return !req->answered;
 }
 
 /* An owner who tries the link takes nobody's place. */
-void joining_enter(struct api_request *req, struct joining *joining)
+bool joining_enter(struct api_request *req, struct joining *joining)
 {
     if (is_member(req, joining)) {
-        accept_membership(req, joining);
-    } else if (strcmp(joining->group.owner, req->user.name) != 0) {
-        submit_use(req, joining, true);
+        return accept_membership(req, joining);
     }
+    if (strcmp(joining->group.owner, req->user.name) != 0) {
+        return submit_use(req, joining, true);
+    }
+    return !req->answered;
 }
 
 json_t *joining_result(struct api_request *req, const struct joining *joining)
@@ -126,10 +128,10 @@ json_t *joining_result(struct api_request *req, const struct joining *joining)
 
 /* --- Requests --- */
 
-static void describe_invitation(struct api_request *req)
+static void get_invitation(struct api_request *req)
 {
     struct joining j;
-    if (api_check(req, look_up(req, req->id, &j), "invitation")) {
+    if (joining_catch_up(req, req->id) && api_check(req, look_up(req, req->id, &j), "invitation")) {
         api_reply(req, 200,
                   json_pack("{s:s, s:s, s:b, s:b, s:I}", "group", j.group.name, "owner",
                             j.group.owner, "used_up", j.invite.n_used >= j.invite.n_uses,
@@ -138,36 +140,20 @@ static void describe_invitation(struct api_request *req)
     }
 }
 
-static void get_invitation(struct api_request *req)
+static void post_membership(struct api_request *req)
 {
-    API_STEPS(req, describe_invitation);
-    joining_catch_up(req, req->id);
-}
-
-static void reply_joined(struct api_request *req)
-{
-    api_reply(req, 200, joining_result(req, req->state));
-}
-
-static void join_group(struct api_request *req)
-{
-    struct joining *joining = api_old_state(req, sizeof(*joining));
-    if (joining == NULL || !api_find_self(req) ||
-        !joining_find(req, api_text(req, "invitation"), joining)) {
+    const char *code = api_text(req, "invitation");
+    struct joining joining;
+    if (!joining_catch_up(req, code) || !api_find_self(req) || !joining_find(req, code, &joining)) {
         return;
     }
-    if (joining->group.id == 0) {
+    if (joining.group.id == 0) {
         api_error(req, 403, "invitation", "this invitation is only for signing up");
         return;
     }
-    API_STEPS(req, reply_joined);
-    joining_enter(req, joining);
-}
-
-static void post_membership(struct api_request *req)
-{
-    API_STEPS(req, join_group);
-    joining_catch_up(req, api_text(req, "invitation"));
+    if (joining_enter(req, &joining)) {
+        api_reply(req, 200, joining_result(req, &joining));
+    }
 }
 
 const struct endpoint api_joining[] = {

@@ -11,15 +11,15 @@ struct joining {
 };
 
 /* Waits until this node knows the code, if any node does. */
-void joining_catch_up(struct api_request *req, const char *code);
+bool joining_catch_up(struct api_request *req, const char *code);
 /* True if the code has uses left, and the operator lets it create accounts. */
 bool joining_is_trusted(struct api_request *req, const char *code);
 /* False: the request was answered. */
 bool joining_find(struct api_request *req, const char *code, struct joining *ret);
 /* Takes a use for a name whose account is about to be created. */
-void joining_reserve(struct api_request *req, struct joining *joining);
+bool joining_reserve(struct api_request *req, struct joining *joining);
 /* Adds the user to the group. A refusal does not end a tolerant request. */
-void joining_enter(struct api_request *req, struct joining *joining);
+bool joining_enter(struct api_request *req, struct joining *joining);
 /* Whether the user is a member now, and the channel to open. */
 json_t *joining_result(struct api_request *req, const struct joining *joining);
 

@@ -9,15 +9,8 @@
 #define CHANGE(name)    WEIR__MEMBERS_CHANGE__CHANGE__##name
 #define MEMBERSHIPS_MAX 1000 /* in a response */
 
-static void check_room(struct api_request *req)
-{
-    if (req->verdict == VERDICT_LIMIT) {
-        group_refuse_full(req);
-    }
-}
-
 /* It is one record, so a change applies completely or not at all. */
-static void submit_change(struct api_request *req, const struct account_group *group,
+static bool submit_change(struct api_request *req, const struct account_group *group,
                           Weir__MembersChange__Change change, char **users, size_t n_users)
 {
     Weir__MembersChange m = WEIR__MEMBERS_CHANGE__INIT;
@@ -26,26 +19,30 @@ static void submit_change(struct api_request *req, const struct account_group *g
     m.change = change;
     m.users = users;
     m.n_users = n_users;
-    group_record_action(req, group);
-    API_STEPS(req, check_room);
-    api_old_submit(req, "group", VIEW_ACCOUNTS, account_group_key(m.owner), &m.base, ACCEPT(LIMIT));
+    group_start_record_action(req, group);
+    if (!api_submit(req, "group", VIEW_ACCOUNTS, account_group_key(m.owner), &m.base,
+                    ACCEPT(LIMIT))) {
+        return false;
+    }
+    if (req->verdict == VERDICT_LIMIT) {
+        group_refuse_full(req);
+    }
+    return !req->answered;
 }
 
-static void remove_user(struct api_request *req, const struct account_group *group,
+static bool remove_user(struct api_request *req, const struct account_group *group,
                         Weir__MembersChange__Change change, char *user)
 {
     int64_t added_ms = 0;
-    if (api_check(req, accounts_group_entry(req->views, group, user, &added_ms), "member")) {
-        submit_change(req, group, change, &user, 1);
-    }
+    return api_check(req, accounts_group_entry(req->views, group, user, &added_ms), "member") &&
+           submit_change(req, group, change, &user, 1);
 }
 
 /* --- The owner --- */
 
 /* `skipped` has the users of the list who have left the group. */
-static void reply_applied(struct api_request *req)
+static void reply_applied(struct api_request *req, const struct user_list *list)
 {
-    const struct user_list *list = req->state;
     struct account_group group;
     if (!group_find(req, node_id_parse(req->id), &group)) {
         return;
@@ -67,7 +64,7 @@ static void apply_list(struct api_request *req, Weir__MembersChange__Change chan
 {
     struct account_group group;
     char *users[USER_LIST_MAX];
-    if (!group_find(req, node_id_parse(req->id), &group)) {
+    if (!group_catch_up(req) || !group_find(req, node_id_parse(req->id), &group)) {
         return;
     }
     struct user_list *list = user_list_of_body(req, USER_LIST_MAX);
@@ -81,43 +78,28 @@ static void apply_list(struct api_request *req, Weir__MembersChange__Change chan
     for (size_t i = 0; i < list->n_users; i++) {
         users[i] = list->users[i];
     }
-    req->state = list;
-    API_STEPS(req, reply_applied);
-    submit_change(req, &group, change, users, list->n_users);
-}
-
-static void add_members(struct api_request *req)
-{
-    apply_list(req, CHANGE(ADD));
+    if (submit_change(req, &group, change, users, list->n_users)) {
+        reply_applied(req, list);
+    }
 }
 
 static void post_members(struct api_request *req)
 {
-    group_catch_up(req, add_members);
-}
-
-static void replace_members(struct api_request *req)
-{
-    apply_list(req, CHANGE(REPLACE));
+    apply_list(req, CHANGE(ADD));
 }
 
 static void put_members(struct api_request *req)
 {
-    group_catch_up(req, replace_members);
-}
-
-static void remove_member(struct api_request *req)
-{
-    struct account_group group;
-    if (group_find(req, node_id_parse(req->id), &group)) {
-        API_STEPS(req, group_reply);
-        remove_user(req, &group, CHANGE(REMOVE), req->name);
-    }
+    apply_list(req, CHANGE(REPLACE));
 }
 
 static void delete_member(struct api_request *req)
 {
-    group_catch_up(req, remove_member);
+    struct account_group group;
+    if (group_catch_up(req) && group_find(req, node_id_parse(req->id), &group) &&
+        remove_user(req, &group, CHANGE(REMOVE), req->name)) {
+        group_reply(req);
+    }
 }
 
 /* --- A member --- */
@@ -170,27 +152,26 @@ static void list_memberships(struct api_request *req)
 
 static void get_memberships(struct api_request *req)
 {
-    group_catch_up(req, list_memberships);
-}
-
-void group_leave(struct api_request *req, const struct account_group *group)
-{
-    remove_user(req, group, CHANGE(LEAVE), req->user.name);
-}
-
-static void leave_group(struct api_request *req)
-{
-    struct account_group group;
-    if (api_find_self(req) &&
-        api_check(req, accounts_group(req->views, node_id_parse(req->id), &group), "member")) {
-        API_STEPS(req, list_memberships);
-        group_leave(req, &group);
+    if (group_catch_up(req)) {
+        list_memberships(req);
     }
+}
+
+bool group_leave(struct api_request *req, const struct account_group *group)
+{
+    return remove_user(req, group, CHANGE(LEAVE), req->user.name);
 }
 
 static void delete_membership(struct api_request *req)
 {
-    group_catch_up(req, leave_group);
+    struct account_group group;
+    if (!group_catch_up(req) || !api_find_self(req)) {
+        return;
+    }
+    const int rc = accounts_group(req->views, node_id_parse(req->id), &group);
+    if (api_check(req, rc, "member") && group_leave(req, &group)) {
+        list_memberships(req);
+    }
 }
 
 const struct endpoint api_group_members[] = {

@@ -85,10 +85,10 @@ void audience_groups_read(struct api_request *req, const struct account_audience
 
 /* --- For the audience form --- */
 
-static void list_groups(struct api_request *req)
+static void get_groups(struct api_request *req)
 {
     struct account_channel channel;
-    if (!api_find_channel(req, &channel)) {
+    if (!group_catch_up(req) || !api_find_channel(req, &channel)) {
         return;
     }
     json_t *groups = json_array();
@@ -99,13 +99,11 @@ static void list_groups(struct api_request *req)
     api_reply_query(req, rc, "groups", json_pack("{s:o}", "groups", groups));
 }
 
-static void get_groups(struct api_request *req)
+static void post_guest_list(struct api_request *req)
 {
-    group_catch_up(req, list_groups);
-}
-
-static void read_guest_list(struct api_request *req)
-{
+    if (!group_catch_up(req)) {
+        return;
+    }
     const struct user_list *list = user_list_of_body(req, AUDIENCE_GUESTS_MAX);
     if (list == NULL) {
         return;
@@ -116,11 +114,6 @@ static void read_guest_list(struct api_request *req)
         rc = api_add_name(guests, list->users[i]);
     }
     api_reply_query(req, rc, "guests", json_pack("{s:o}", "guests", guests));
-}
-
-static void post_guest_list(struct api_request *req)
-{
-    group_catch_up(req, read_guest_list);
 }
 
 const struct endpoint api_audience_groups[] = {
