@@ -7,7 +7,7 @@
 #define AT_ONCE 64
 
 /* Below the level, this node may not know the last state of the earlier follows. */
-static void check(struct api_request *req, const char *user, const char *channel)
+static void start_check(struct api_request *req, const char *user, const char *channel)
 {
     Weir__FollowCheck m = WEIR__FOLLOW_CHECK__INIT;
     if (!api_require_rules(req, VIEW_ACCOUNTS, user, FOLLOWS_RULES)) {
@@ -16,7 +16,7 @@ static void check(struct api_request *req, const char *user, const char *channel
     m.channel = message_text(channel);
     int rc = accounts_follow(req->views, user, channel, &m.earlier_ms);
     if (rc == WEIR_ENOTFOUND || api_check(req, rc, "follow")) {
-        api_old_submit(req, "follow", VIEW_LIFECYCLE, user, &m.base, 0);
+        api_start_submit(req, "follow", VIEW_LIFECYCLE, user, &m.base, 0);
     }
 }
 
@@ -26,7 +26,8 @@ static void check(struct api_request *req, const char *user, const char *channel
 static void check_follower(struct api_request *req)
 {
     if (name_valid(req->task->stored.subject)) {
-        check(req, req->task->stored.subject, req->name);
+        start_check(req, req->task->stored.subject, req->name);
+        api_await(req, "record");
     }
 }
 
@@ -72,35 +73,34 @@ static int add_follow(void *data, const struct follow_names *names, int64_t acco
 }
 
 /* `accounts` may have kept a deletion whose FollowsErase is lost. */
-static void check_of_user(struct api_request *req, const struct follow_names *names,
-                          int64_t account_ms)
+static void start_check_of_user(struct api_request *req, const struct follow_names *names,
+                                int64_t account_ms)
 {
     Weir__FollowsErase m = WEIR__FOLLOWS_ERASE__INIT;
     struct account_user user = {0};
     int rc = accounts_user(req->views, names->owner, &user);
     if (rc == WEIR_ENOTFOUND || (rc == 0 && user.created_ms > account_ms)) {
         m.account_ms = account_ms;
-        api_old_submit(req, "follows", VIEW_LIFECYCLE, names->owner, &m.base, ACCEPT(NOT_FOUND));
+        api_start_submit(req, "follows", VIEW_LIFECYCLE, names->owner, &m.base, ACCEPT(NOT_FOUND));
     } else if (api_check(req, rc, "user")) {
-        check(req, names->owner, names->other);
+        start_check(req, names->owner, names->other);
     }
 }
 
-static void check_batch(struct api_request *req)
+static bool check_batch(struct api_request *req, const struct batch *b)
 {
-    const struct batch *b = req->state;
     for (size_t i = 0; i < b->n; i++) {
         if (b->sweep.side == FOLLOWS_OF_USER) {
-            check_of_user(req, &b->names[i], b->account_ms[i]);
+            start_check_of_user(req, &b->names[i], b->account_ms[i]);
         } else {
-            check(req, b->names[i].other, b->names[i].owner);
+            start_check(req, b->names[i].other, b->names[i].owner);
         }
     }
+    return api_await(req, "records");
 }
 
-static void note_progress(struct api_request *req)
+static void note_progress(struct api_request *req, struct batch *b)
 {
-    struct batch *b = req->state;
     Weir__FollowsSweep m = WEIR__FOLLOWS_SWEEP__INIT;
     m.era = b->sweep.era;
     m.of_channel = b->sweep.side == FOLLOWS_OF_CHANNEL;
@@ -111,22 +111,22 @@ static void note_progress(struct api_request *req)
         m.done = m.of_channel;
         m.of_channel = true;
     }
-    api_old_submit(req, "follows", VIEW_LIFECYCLE, req->name, &m.base, 0);
+    api_submit(req, "follows", VIEW_LIFECYCLE, req->name, &m.base, 0);
 }
 
 /* The catch-up comes after the read, so that no account of the batch is too new for this node. */
 static void sweep_batch(struct api_request *req)
 {
-    struct batch *b = api_old_state(req, sizeof(*b));
-    if (b == NULL || !api_check(req, find_place(req->views, req->name, &b->sweep), "follows") ||
-        b->sweep.is_done) {
+    struct batch b = {0};
+    if (!api_check(req, find_place(req->views, req->name, &b.sweep), "follows") ||
+        b.sweep.is_done) {
         return;
     }
     uint32_t partition = views_partition(req->views, VIEW_LIFECYCLE, req->name);
-    int rc = follows_sweep_next(req->views, partition, &b->sweep, add_follow, b);
-    if (api_check(req, rc, "follows")) {
-        API_STEPS(req, check_batch, note_progress);
-        api_old_catch_up(req, VIEW_ACCOUNTS, NULL);
+    int rc = follows_sweep_next(req->views, partition, &b.sweep, add_follow, &b);
+    if (api_check(req, rc, "follows") && api_catch_up(req, VIEW_ACCOUNTS, NULL) &&
+        check_batch(req, &b)) {
+        note_progress(req, &b);
     }
 }
 

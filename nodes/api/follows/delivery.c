@@ -1,5 +1,5 @@
-/* Brings a user's changes to the sides of their channels. The steps run at a home of the user,
- * whose name is req->name. */
+/* Brings a user's changes to the sides of their channels. The job and the home step run at a home
+ * of the user, whose name is req->name. */
 #include <sys/param.h>
 
 #include "nodes/api/follows/follows.h"
@@ -18,8 +18,8 @@ struct batch {
     } changes[AT_ONCE];
 };
 
-void follows_deliver(struct api_request *req, const char *user, const char *channel,
-                     int64_t since_ms, int64_t version)
+static void start_delivery(struct api_request *req, const char *user, const char *channel,
+                           int64_t since_ms, int64_t version)
 {
     Weir__FollowerChange m = WEIR__FOLLOWER_CHANGE__INIT;
     m.user = message_text(user);
@@ -27,8 +27,15 @@ void follows_deliver(struct api_request *req, const char *user, const char *chan
     m.version = version;
     int rc = accounts_follow(req->views, user, channel, &m.earlier_ms);
     if (rc == WEIR_ENOTFOUND || api_check(req, rc, "follow")) {
-        api_old_submit(req, "follow", VIEW_LIFECYCLE, channel, &m.base, ACCEPT(DUPLICATE));
+        api_start_submit(req, "follow", VIEW_LIFECYCLE, channel, &m.base, ACCEPT(DUPLICATE));
     }
+}
+
+bool follows_deliver(struct api_request *req, const char *user, const char *channel,
+                     int64_t since_ms, int64_t version)
+{
+    start_delivery(req, user, channel, since_ms, version);
+    return api_await(req, "record");
 }
 
 /* --- All undelivered changes --- */
@@ -43,9 +50,8 @@ static int add_change(void *data, const char *channel, int64_t since_ms, int64_t
 }
 
 /* A change that the batch lacks is newer than all in it, so one version confirms them. */
-static void confirm_batch(struct api_request *req)
+static bool confirm_batch(struct api_request *req, struct batch *b)
 {
-    struct batch *b = req->state;
     Weir__FollowsConfirm m = WEIR__FOLLOWS_CONFIRM__INIT;
     char *channels[AT_ONCE];
     for (size_t i = 0; i < b->n; i++) {
@@ -54,30 +60,33 @@ static void confirm_batch(struct api_request *req)
     }
     m.channels = channels;
     m.n_channels = b->n;
-    api_old_submit(req, "follows", VIEW_LIFECYCLE, req->name, &m.base, 0);
+    return api_submit(req, "follows", VIEW_LIFECYCLE, req->name, &m.base, 0);
 }
 
-static void deliver_batch(struct api_request *req)
+static bool deliver_batch(struct api_request *req, const struct batch *b)
 {
-    struct batch *b = req->state;
-    b->n = 0;
-    int rc = follows_undelivered(req->views, req->name, add_change, b);
-    if (!api_check(req, rc, "follows") || b->n == 0) {
-        return;
-    }
-    API_STEPS(req, confirm_batch, deliver_batch);
     for (size_t i = 0; i < b->n; i++) {
-        follows_deliver(req, req->name, b->changes[i].channel, b->changes[i].since_ms,
-                        b->changes[i].version);
+        start_delivery(req, req->name, b->changes[i].channel, b->changes[i].since_ms,
+                       b->changes[i].version);
     }
+    return api_await(req, "records");
 }
 
 /* Below the level, this node may not know the last state of the earlier follows. */
 static void deliver_all(struct api_request *req)
 {
-    if (api_require_rules(req, VIEW_ACCOUNTS, req->name, FOLLOWS_RULES) &&
-        api_old_state(req, sizeof(struct batch)) != NULL) {
-        deliver_batch(req);
+    if (!api_require_rules(req, VIEW_ACCOUNTS, req->name, FOLLOWS_RULES)) {
+        return;
+    }
+    for (;;) {
+        struct batch b = {0};
+        int rc = follows_undelivered(req->views, req->name, add_change, &b);
+        if (!api_check(req, rc, "follows") || b.n == 0) {
+            return;
+        }
+        if (!deliver_batch(req, &b) || !confirm_batch(req, &b)) {
+            return;
+        }
     }
 }
 
@@ -102,9 +111,9 @@ static void erase_at_home(struct api_request *req)
 {
     Weir__FollowsErase m = WEIR__FOLLOWS_ERASE__INIT;
     m.account_ms = req->user.created_ms;
-    if (views_support(req->views, VIEW_LIFECYCLE, req->name, FOLLOWS_RULES)) {
-        API_STEPS(req, deliver_all);
-        api_old_submit(req, "follows", VIEW_LIFECYCLE, req->name, &m.base, ACCEPT(NOT_FOUND));
+    if (views_support(req->views, VIEW_LIFECYCLE, req->name, FOLLOWS_RULES) &&
+        api_submit(req, "follows", VIEW_LIFECYCLE, req->name, &m.base, ACCEPT(NOT_FOUND))) {
+        deliver_all(req);
     }
 }
 
@@ -112,9 +121,10 @@ const struct api_home_step home_erase_follows = {
     .name = "erase_follows", .run = erase_at_home, .freshness = FRESH_ACCOUNTS, .is_slow = true};
 
 /* The record that deletes the account has ended its earlier follows. */
-void follows_erase(struct api_request *req)
+bool follows_erase(struct api_request *req)
 {
     if (follows_are_divided(req->views, req->user.name) && req->user.created_ms > 0) {
-        api_old_ask_home(req, &home_erase_follows, req->user.name);
+        (void)api_ask_home(req, &home_erase_follows, req->user.name);
     }
+    return !req->answered;
 }

@@ -6,19 +6,20 @@
 
 /* --- list.c --- */
 
-/* A step, for req->user. The next one finds {"follows": [{channel, since_ms}]} in req->remote. */
-void follows_fetch(struct api_request *req);
+/* Returns {"follows": [{channel, since_ms}]} of req->user, which belongs to the request. NULL: the
+ * request is answered. */
+json_t *follows_fetch(struct api_request *req);
 /* The same for a poll: a list that another node has sent in the last minute will do. */
-void follows_fetch_recent(struct api_request *req);
-/* The same, but req->remote is null if no home is reached. */
-void follows_try_recent(struct api_request *req);
+json_t *follows_fetch_recent(struct api_request *req);
+/* The same, but it returns JSON's null if no home is reached. */
+json_t *follows_try_recent(struct api_request *req);
 
 /* --- delivery.c --- */
 
 /* Submits a change that the user's side has decided to the channel's side. */
-void follows_deliver(struct api_request *req, const char *user, const char *channel,
+bool follows_deliver(struct api_request *req, const char *user, const char *channel,
                      int64_t since_ms, int64_t version);
-/* A step, after req->user was deleted: ends the follows of that account on both sides. */
-void follows_erase(struct api_request *req);
+/* After req->user was deleted: ends the follows of that account on both sides. */
+bool follows_erase(struct api_request *req);
 
 #endif

@@ -6,7 +6,6 @@
 struct batch {
     struct api_request *req;
     enum follow_side side;
-    char after[NAME_LEN_MAX + 1];
     size_t n;
     char names[FOLLOWS_RECORD_MAX][NAME_LEN_MAX + 1];
 };
@@ -30,46 +29,37 @@ static int add_ended(void *data, const char *other, int64_t ended_ms)
 }
 
 /* The fold leaves those that have ended too recently. A later job deletes them. */
-static void forget_batch(struct api_request *req)
+static bool forget_batch(struct api_request *req, struct batch *b)
 {
-    struct batch *b = req->state;
     Weir__FollowsForget m = WEIR__FOLLOWS_FORGET__INIT;
     char *names[FOLLOWS_RECORD_MAX];
-    b->n = 0;
-    int rc = follows_ended(req->views, b->side, req->name, b->after, add_ended, b);
-    if (!api_check(req, rc, "follows") || b->n == 0) {
-        return;
-    }
     for (size_t i = 0; i < b->n; i++) {
         names[i] = b->names[i];
     }
-    text_copy(b->after, sizeof(b->after), names[b->n - 1]);
     m.of_channel = b->side == FOLLOWS_OF_CHANNEL;
     m.names = names;
     m.n_names = b->n;
-    API_STEPS(req, forget_batch);
-    api_old_submit(req, "follows", VIEW_LIFECYCLE, req->name, &m.base, 0);
+    return api_submit(req, "follows", VIEW_LIFECYCLE, req->name, &m.base, 0);
 }
 
-static void forget_side(struct api_request *req, enum follow_side side)
+static bool forget_side(struct api_request *req, enum follow_side side)
 {
-    struct batch *b = api_old_state(req, sizeof(*b));
-    if (b != NULL) {
-        b->req = req;
-        b->side = side;
-        forget_batch(req);
+    char after[NAME_LEN_MAX + 1] = "";
+    for (;;) {
+        struct batch b = {.req = req, .side = side};
+        int rc = follows_ended(req->views, side, req->name, after, add_ended, &b);
+        if (!api_check(req, rc, "follows") || b.n == 0 || !forget_batch(req, &b)) {
+            return !req->answered;
+        }
+        text_copy(after, sizeof(after), b.names[b.n - 1]);
     }
-}
-
-static void forget_followers(struct api_request *req)
-{
-    forget_side(req, FOLLOWS_OF_CHANNEL);
 }
 
 static void forget_both_sides(struct api_request *req)
 {
-    API_STEPS(req, forget_followers);
-    forget_side(req, FOLLOWS_OF_USER);
+    if (forget_side(req, FOLLOWS_OF_USER)) {
+        forget_side(req, FOLLOWS_OF_CHANNEL);
+    }
 }
 
 static uint64_t task_of_event(const struct view_event *event)

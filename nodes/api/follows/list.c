@@ -16,27 +16,22 @@ static int add_follow(void *list, const char *channel, int64_t since_ms)
     return json_array_append_new(list, o) == 0 ? 0 : WEIR_ENOMEM;
 }
 
-static void read_list(struct api_request *req)
+/* NULL: the request is answered. */
+static json_t *read_list(struct api_request *req)
 {
     json_t *answer = api_own_json(req, json_pack("{s:[]}", "follows"));
     json_t *list = json_object_get(answer, "follows");
     int rc =
         list != NULL ? follows_of_user(req->views, req->user.name, add_follow, list) : WEIR_ENOMEM;
-    if (api_check(req, rc, "follows")) {
-        req->remote = answer;
-    }
-}
-
-static void prepare_list(struct api_request *req)
-{
-    api_prepare(req, 200, json_incref(req->remote));
+    return api_check(req, rc, "follows") ? answer : NULL;
 }
 
 /* Another home may have decided the user's last change. */
 static void list_at_home(struct api_request *req)
 {
-    API_STEPS(req, read_list, prepare_list);
-    api_old_try_catch_up(req, VIEW_LIFECYCLE, req->user.name);
+    if (api_try_catch_up(req, VIEW_LIFECYCLE, req->user.name)) {
+        api_prepare(req, 200, json_incref(read_list(req)));
+    }
 }
 
 const struct api_home_step home_follows = {.name = "follows", .run = list_at_home};
@@ -53,17 +48,19 @@ static uint64_t steady_ms(const struct api_request *req)
     return env_now_ns(req->node->env) / 1000000;
 }
 
-static void remember_list(struct api_request *req)
+/* Returns a home's answer, which may be NULL or JSON's null. NULL: the request is answered. */
+static json_t *remember_list(struct api_request *req, json_t *answer)
 {
     char key[KEY_SIZE];
-    if (!json_is_object(req->remote)) {
-        return;
+    if (!json_is_object(answer)) {
+        return answer;
     }
-    char *text = json_dumps(req->remote, JSON_COMPACT);
+    char *text = json_dumps(answer, JSON_COMPACT);
     if (api_check(req, text != NULL ? 0 : WEIR_ENOMEM, "follows")) {
         memo_put(&req->api->follow_lists, key_of(req, key), text, steady_ms(req), RECENT_MS);
     }
     free(text);
+    return req->answered ? NULL : answer;
 }
 
 /* Such a node has folded each change that it has answered, also one that it has forwarded. */
@@ -73,57 +70,52 @@ static bool has_list(const struct api_request *req)
            node_serves_channel(req->node, req->user.name);
 }
 
-void follows_fetch(struct api_request *req)
+json_t *follows_fetch(struct api_request *req)
 {
     if (has_list(req)) {
-        read_list(req);
-        return;
+        return read_list(req);
     }
-    API_STEPS(req, remember_list);
-    api_old_ask_home(req, &home_follows, req->user.name);
+    return remember_list(req, api_ask_home(req, &home_follows, req->user.name));
 }
 
-/* False: a home must be asked. */
-static bool read_recent(struct api_request *req)
+/* NULL: a home must be asked, or the request is answered. */
+static json_t *read_recent(struct api_request *req)
 {
     char key[KEY_SIZE];
     if (has_list(req)) {
-        read_list(req);
-        return true;
+        return read_list(req);
     }
     const char *text = memo_get(&req->api->follow_lists, key_of(req, key), steady_ms(req), NULL);
     if (text == NULL) {
-        return false;
+        return NULL;
     }
-    req->remote = api_own_json(req, json_loads(text, 0, NULL));
-    (void)api_check(req, req->remote != NULL ? 0 : WEIR_ENOMEM, "follows");
-    return true;
+    json_t *list = api_own_json(req, json_loads(text, 0, NULL));
+    return api_check(req, list != NULL ? 0 : WEIR_ENOMEM, "follows") ? list : NULL;
 }
 
-void follows_fetch_recent(struct api_request *req)
+json_t *follows_fetch_recent(struct api_request *req)
 {
-    if (!read_recent(req)) {
-        follows_fetch(req);
+    json_t *list = read_recent(req);
+    if (list != NULL || req->answered) {
+        return list;
     }
+    return follows_fetch(req);
 }
 
-void follows_try_recent(struct api_request *req)
+json_t *follows_try_recent(struct api_request *req)
 {
-    if (!read_recent(req)) {
-        API_STEPS(req, remember_list);
-        api_old_try_home(req, &home_follows, req->user.name);
+    json_t *list = read_recent(req);
+    if (list != NULL || req->answered) {
+        return list;
     }
-}
-
-static void reply_list(struct api_request *req)
-{
-    api_reply(req, 200, json_incref(req->remote));
+    return remember_list(req, api_try_home(req, &home_follows, req->user.name));
 }
 
 static void get_follows(struct api_request *req)
 {
-    if (api_find_self(req)) {
-        API_STEPS(req, follows_fetch, reply_list);
+    json_t *list = api_find_self(req) ? follows_fetch(req) : NULL;
+    if (list != NULL) {
+        api_reply(req, 200, json_incref(list));
     }
 }
 

@@ -9,7 +9,7 @@
 static struct api api;
 static bool is_home, has_ended;
 static unsigned n_calls;
-static api_step fetch;
+static json_t *(*fetch)(struct api_request *req);
 static size_t n_listed;
 
 __typeof__(node_serves_channel) __wrap_node_serves_channel;
@@ -22,8 +22,8 @@ bool __wrap_node_serves_channel(const struct node *node, const char *channel)
 
 /* Each answer has one follow more. */
 __typeof__(api_ask_home) __wrap_api_ask_home;
-void __wrap_api_ask_home(struct api_request *req, const struct api_home_step *step,
-                         const char *channel)
+json_t *__wrap_api_ask_home(struct api_request *req, const struct api_home_step *step,
+                            const char *channel)
 {
     json_t *list = json_array();
     assert_ptr_equal(step, &home_follows);
@@ -31,28 +31,31 @@ void __wrap_api_ask_home(struct api_request *req, const struct api_home_step *st
     while (json_array_size(list) < n_calls) {
         assert_int_equal(json_array_append_new(list, json_pack("{s:s}", "channel", channel)), 0);
     }
-    req->remote = api_own_json(req, json_pack("{s:o}", "follows", list));
+    return api_own_json(req, json_pack("{s:o}", "follows", list));
 }
 
-static void note_list(struct api_request *req)
+static json_t *fetch_at_home(struct api_request *req)
 {
-    n_listed = json_array_size(json_object_get(req->remote, "follows"));
+    return api_run(req, home_follows.run) ? req->prepared : NULL;
 }
 
 static void begin(struct api_request *req)
 {
-    API_STEPS(req, fetch, note_list);
     assert_non_null(api_own(req, &has_ended, set_flag));
+    const json_t *list = fetch(req);
+    if (list != NULL) {
+        n_listed = json_array_size(json_object_get(list, "follows"));
+    }
 }
 
 /* SIZE_MAX: the request has failed. */
-static size_t list_by(api_step step, int64_t account_ms)
+static size_t list_by(json_t *(*function)(struct api_request *req), int64_t account_ms)
 {
     struct api_request *req = api_request_new(&api, &api_no_route);
     assert_non_null(req);
     text_copy(req->user.name, sizeof(req->user.name), "ann");
     req->user.created_ms = account_ms;
-    fetch = step;
+    fetch = function;
     has_ended = false;
     n_listed = SIZE_MAX;
     api_request_start(req, begin);
@@ -90,7 +93,7 @@ static void home__answers_without_a_quorum(void **state)
     fake_log.offsets_status = WEIR_EUNAVAILABLE;
     assert_int_equal(list_by(follows_fetch, 1), 1);
     assert_int_equal(list_by(follows_fetch_recent, 1), 1);
-    assert_int_equal(list_by(home_follows.run, 1), 1);
+    assert_int_equal(list_by(fetch_at_home, 1), 1);
     assert_int_equal(n_calls, 0);
 }
 
