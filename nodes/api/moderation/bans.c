@@ -26,20 +26,18 @@ static void get_bans(struct api_request *req)
     api_reply_query(req, rc, "bans", json_pack("{s:o, s:s}", "bans", list, "next", next));
 }
 
-static void explain_verdict(struct api_request *req)
+static bool submit(struct api_request *req, const ProtobufCMessage *m)
 {
+    if (!api_submit(req, "ban", VIEW_CHAT, req->name, m, ACCEPT(EXISTS) | ACCEPT(NOT_FOUND))) {
+        return false;
+    }
     if (req->verdict == VERDICT_EXISTS) {
         api_error(req, 409, "already_banned",
                   "this user is banned for longer already; to shorten it, unban first");
     } else if (req->verdict == VERDICT_NOT_FOUND) {
         api_error(req, 404, "not_banned", "this user is not banned");
     }
-}
-
-static void submit(struct api_request *req, const ProtobufCMessage *m)
-{
-    API_STEPS(req, explain_verdict);
-    api_old_submit(req, "ban", VIEW_CHAT, req->name, m, ACCEPT(EXISTS) | ACCEPT(NOT_FOUND));
+    return !req->answered;
 }
 
 static void check_rank(struct api_request *req, const char *user)
@@ -71,8 +69,9 @@ static void put_ban(struct api_request *req)
         api_error(req, 400, "malformed", "the path must end with the name of a user");
     }
     check_rank(req, user);
-    api_prepare(req, 200, json_pack("{s:s, s:i}", "user", user, "seconds", (int)m.seconds));
-    submit(req, &m.base);
+    if (submit(req, &m.base)) {
+        api_reply(req, 200, json_pack("{s:s, s:i}", "user", user, "seconds", (int)m.seconds));
+    }
 }
 
 static void delete_ban(struct api_request *req)
@@ -82,8 +81,9 @@ static void delete_ban(struct api_request *req)
     api_name_parse(req->id, user);
     m.user = user;
     m.by = api_author(req);
-    api_prepare(req, 200, json_pack("{s:s}", "user", user));
-    submit(req, &m.base);
+    if (submit(req, &m.base)) {
+        api_reply(req, 200, json_pack("{s:s}", "user", user));
+    }
 }
 
 const struct endpoint api_bans[] = {

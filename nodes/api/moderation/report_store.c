@@ -66,7 +66,7 @@ bool report_read(const struct api *api, const Weir__PrivateRecord *record,
     return good;
 }
 
-static void put_record(struct api_request *req, const char *name, const struct report *report)
+static void start_put(struct api_request *req, const char *name, const struct report *report)
 {
     struct bytes sealed;
     Weir__PrivateReport m = WEIR__PRIVATE_REPORT__INIT;
@@ -81,24 +81,26 @@ static void put_record(struct api_request *req, const char *name, const struct r
     m.created_ms = report->created_ms;
     m.content = (ProtobufCBinaryData){sealed.len, sealed.data};
     (void)api_check(req, bytes_error(&sealed), "report");
-    api_old_submit(req, "report", VIEW_PRIVATE, name, &m.base, 0);
+    api_start_submit(req, "report", VIEW_PRIVATE, name, &m.base, 0);
     bytes_close(&sealed);
 }
 
-void report_put(struct api_request *req, const struct report *report)
+bool report_put(struct api_request *req, const struct report *report)
 {
     char name[PRIVATE_NAME_MAX + 1], reporter[REPORT_ID_SIZE];
     reporter_of(req->api, report->by, reporter);
     (void)snprintf(name, sizeof(name), "%s.%s", reporter, report->id);
-    put_record(req, name, report);
+    start_put(req, name, report);
+    return api_await(req, "record");
 }
 
-void report_put_anonymous(struct api_request *req, const struct report *report)
+bool report_put_anonymous(struct api_request *req, const struct report *report)
 {
     char name[PRIVATE_NAME_MAX + 1];
     (void)snprintf(name, sizeof(name), "%016" PRIx64 ".%s", env_random_u64(req->node->env),
                    report->id);
-    put_record(req, name, report);
+    start_put(req, name, report);
+    return api_await(req, "record");
 }
 
 struct count {
@@ -124,55 +126,35 @@ int report_allowed(struct api *api, const struct report *report)
     return rc == 0 && c.n >= REPORTS_PER_HOUR ? WEIR_EBUSY : rc;
 }
 
-/* --- Changing many: a walk over all reports, in slices --- */
+/* --- Handled ones: a walk over all reports, in slices --- */
 
 struct sweep {
-    struct private_place place;
-    private_cb change;
+    struct api_request *req;
     unsigned n_erased;
 };
 
-static void sweep_slice(struct api_request *req)
-{
-    struct sweep *s = req->state;
-    int rc =
-        private_slice(req->views, PRIVATE_BODY(REPORT), &s->place, SLICE_RECORDS, s->change, req);
-    if (api_check(req, rc, "reports") && rc > 0) {
-        API_STEPS(req, sweep_slice);
-        api_old_sleep(req, 0);
-    }
-}
-
-static void sweep(struct api_request *req, private_cb change)
-{
-    struct sweep *s = api_old_state(req, sizeof(*s));
-    if (s != NULL) {
-        s->change = change;
-        sweep_slice(req);
-    }
-}
-
 static int erase_handled(void *data, const Weir__PrivateRecord *record)
 {
-    struct api_request *req = data;
+    struct sweep *s = data;
     const char *id = strchr(record->name, '.');
-    if (id != NULL && strcmp(id + 1, req->id) == 0) {
-        ((struct sweep *)req->state)->n_erased++;
-        api_old_erase_private(req, PRIVATE_BODY(REPORT), record->name);
+    if (id != NULL && strcmp(id + 1, s->req->id) == 0) {
+        s->n_erased++;
+        api_start_erase_private(s->req, PRIVATE_BODY(REPORT), record->name);
     }
     return 0;
 }
 
-static void require_erased(struct api_request *req)
+bool reports_handled(struct api_request *req)
 {
-    const struct sweep *s = req->state;
-    (void)api_check(req, s->n_erased > 0 ? 0 : WEIR_ENOTFOUND, "report");
-}
-
-void reports_handled(struct api_request *req)
-{
-    API_STEPS(req, require_erased);
-    sweep(req, erase_handled);
+    struct sweep s = {.req = req};
+    struct private_place place = {0};
+    int rc = 0;
+    do {
+        rc = private_slice(req->views, PRIVATE_BODY(REPORT), &place, SLICE_RECORDS, erase_handled,
+                           &s);
+    } while (api_check(req, rc, "reports") && rc > 0 && api_sleep(req, 0));
+    return api_await(req, "records") &&
+           api_check(req, s.n_erased > 0 ? 0 : WEIR_ENOTFOUND, "report");
 }
 
 /* --- A user's own --- */
@@ -222,15 +204,16 @@ static int forget_reporter(void *data, const Weir__PrivateRecord *record)
     struct report r;
     if (report_read(req->api, record, &r)) {
         r.by[0] = '\0';
-        put_record(req, record->name, &r);
+        start_put(req, record->name, &r);
     }
     return 0;
 }
 
-void reports_forget(struct api_request *req)
+bool reports_forget(struct api_request *req)
 {
     char reporter[REPORT_ID_SIZE];
     reporter_of(req->api, req->user.name, reporter);
     int rc = private_each_of(req->views, PRIVATE_BODY(REPORT), reporter, forget_reporter, req);
     (void)api_check(req, rc, "reports");
+    return api_await(req, "records");
 }

@@ -24,20 +24,20 @@ void report_id(const struct report *report, char ret_id[REPORT_ID_SIZE]);
 /* False: the record was encrypted with another key. */
 bool report_read(const struct api *api, const Weir__PrivateRecord *record,
                  struct report *ret_report);
-void report_put(struct api_request *req, const struct report *report);
+bool report_put(struct api_request *req, const struct report *report);
 /* The same without an account. Nothing tells who it was, so each one counts. */
-void report_put_anonymous(struct api_request *req, const struct report *report);
+bool report_put_anonymous(struct api_request *req, const struct report *report);
 /* WEIR_EEXISTS: this person has reported it; WEIR_EBUSY: and too much in the last hour. */
 #define REPORTS_PER_HOUR 20
 int report_allowed(struct api *api, const struct report *report);
 
-/* Steps. Erases what everybody reported under the id req->id; 404 if that is nothing. */
-void reports_handled(struct api_request *req);
+/* Erases what everybody reported under the id req->id; 404 if that is nothing. */
+bool reports_handled(struct api_request *req);
 struct owned_list;
 /* What req->user has reported, while it is open. */
 int reports_export(struct owned_list *list);
 /* At the end of the account req->user: erases its name in its own reports. Those about it stay
  * until the staff has handled them. */
-void reports_forget(struct api_request *req);
+bool reports_forget(struct api_request *req);
 
 #endif

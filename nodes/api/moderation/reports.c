@@ -68,19 +68,19 @@ static void parse_report(struct api_request *req, struct report *r)
     }
 }
 
-static void announce_report(struct api_request *req)
+static void store_report(struct api_request *req, const struct report *r, bool is_anonymous)
 {
-    webhooks_announce_report(req, req->state);
-}
-
-static void store_report(struct api_request *req)
-{
-    report_put(req, req->state);
-}
-
-static void store_anonymous(struct api_request *req)
-{
-    report_put_anonymous(req, req->state);
+    if (!is_anonymous && !api_limit_rate(req, LIMIT_REPORTS, r->by, r->id)) {
+        return;
+    }
+    if (!webhooks_announce_report(req, r)) {
+        return;
+    }
+    if (is_anonymous) {
+        report_put_anonymous(req, r);
+    } else {
+        report_put(req, r);
+    }
 }
 
 static void check_video(struct api_request *req, const struct report *r)
@@ -135,15 +135,9 @@ static void post_reports(struct api_request *req)
         api_error(req, 409, "exists", "you have reported this already");
     } else if (rc == WEIR_EBUSY) {
         api_error(req, 429, "rate_limited", "at most %d reports an hour", REPORTS_PER_HOUR);
-    } else if (api_check(req, rc, "report") && api_old_state(req, sizeof(r)) != NULL) {
-        memcpy(req->state, &r, sizeof(r));
+    } else if (api_check(req, rc, "report")) {
         api_prepare(req, 201, json_pack("{s:s}", "id", r.id));
-        if (is_of_visitor(req)) {
-            API_STEPS(req, announce_report, store_anonymous);
-        } else {
-            API_STEPS(req, announce_report, store_report);
-            api_old_limit_rate(req, LIMIT_REPORTS, r.by, r.id);
-        }
+        store_report(req, &r, is_of_visitor(req));
     }
 }
 
@@ -164,11 +158,6 @@ const struct api_home_step home_report = {.name = "report",
                                           .freshness = FRESH_ACCOUNTS,
                                           .is_slow = true};
 
-static void limit_visitors(struct api_request *req)
-{
-    api_old_limit_rate(req, LIMIT_REPORTS_OF_VISITORS, "", NULL);
-}
-
 /* What one address is refused does not count against the other visitors. */
 static void post_anonymous(struct api_request *req)
 {
@@ -176,10 +165,13 @@ static void post_anonymous(struct api_request *req)
     api_refuse_unknown(req);
     parse_report(req, &r);
     memcpy(req->name, r.channel, sizeof(req->name));
-    if (api_require_own_origin(req) && api_find_channel(req, NULL) &&
-        api_require_rules(req, VIEW_ACCOUNTS, r.channel, VIEW_RULES_8)) {
-        API_STEPS(req, limit_visitors, post_reports);
-        api_old_limit_client(req, LIMIT_REPORTS_OF_CLIENT);
+    if (!api_require_own_origin(req) || !api_find_channel(req, NULL) ||
+        !api_require_rules(req, VIEW_ACCOUNTS, r.channel, VIEW_RULES_8)) {
+        return;
+    }
+    if (api_limit_client(req, LIMIT_REPORTS_OF_CLIENT) &&
+        api_limit_rate(req, LIMIT_REPORTS_OF_VISITORS, "", NULL)) {
+        post_reports(req);
     }
 }
 
@@ -292,22 +284,19 @@ static int reports_step(struct api_list *list)
 static void get_reports(struct api_request *req)
 {
     struct listing *l = api_alloc(req, sizeof(*l));
-    struct api_list *list = api_old_list(req, "reports", '[', reports_step);
+    struct api_list *list = api_list_new(req, "reports", '[', reports_step);
     if (list != NULL) {
         *l = (struct listing){.api = req->api, .by_id = api_own_json(req, json_object())};
         list->state = l;
+        api_list_send(list);
     }
-}
-
-static void record_handled(struct api_request *req)
-{
-    staff_record(req, "close_report", "", "", req->id);
 }
 
 static void delete_report(struct api_request *req)
 {
-    api_prepare(req, 200, json_pack("{s:s}", "handled", req->id));
-    API_STEPS(req, reports_handled, record_handled);
+    if (reports_handled(req) && staff_record(req, "close_report", "", "", req->id)) {
+        api_reply(req, 200, json_pack("{s:s}", "handled", req->id));
+    }
 }
 
 const struct endpoint api_reports[] = {

@@ -10,13 +10,6 @@
 
 struct shared_bans {
     json_t *lists; /* by the names of banned users */
-    /* The present search */
-    Weir__ChatPolicy *policy;
-    size_t entry;     /* the next one */
-    const char *list; /* that is being asked */
-    json_t *own_body; /* of the request, which carries the question meanwhile */
-    void (*next)(struct api_request *req, void *data);
-    void *data;
 };
 
 /* --- At the list's home --- */
@@ -79,59 +72,53 @@ bool shared_bans_are_away(const struct node *node, const char *room)
     return are_away;
 }
 
-static void note_answer(struct api_request *req)
+/* req->body has the question. */
+static void ask_list(struct api_request *req, const char *list)
 {
-    const struct shared_bans *s = req->shared_bans;
-    const json_t *banned = json_object_get(req->remote, "banned");
+    const json_t *banned = json_object_get(api_try_home(req, &home_shared_ban, list), "banned");
     for (size_t i = 0; i < json_array_size(banned); i++) {
         const char *user = json_string_value(json_array_get(banned, i));
-        if (json_object_set_new(s->lists, user, json_string(s->list)) != 0) {
+        if (json_object_set_new(req->shared_bans->lists, user, json_string(list)) != 0) {
             (void)api_check(req, WEIR_ENOMEM, "shared bans");
         }
     }
 }
 
-static void ask_next_list(struct api_request *req)
+/* The answers to earlier questions stay. False: the request is answered. */
+static bool make_room_for_answers(struct api_request *req)
 {
-    struct shared_bans *s = req->shared_bans;
-    while (s->entry < s->policy->n_entries) {
-        const Weir__ChatRecord *e = s->policy->entries[s->entry++];
-        if (is_list_to_ask(req->node, e)) {
-            s->list = e->ban_list->channel;
-            API_STEPS(req, note_answer, ask_next_list);
-            api_old_try_home(req, &home_shared_ban, s->list);
-            return;
-        }
+    if (req->shared_bans != NULL) {
+        return true;
     }
-    req->body = s->own_body;
-    if (s->next != NULL) {
-        s->next(req, s->data);
+    req->shared_bans = api_alloc(req, sizeof(*req->shared_bans));
+    if (req->shared_bans == NULL) {
+        return false;
     }
+    req->shared_bans->lists = api_own_json(req, json_object());
+    return true;
 }
 
-void shared_bans_ask_about(struct api_request *req, const char *room, json_t *users,
-                           void (*next)(struct api_request *req, void *data), void *data)
+bool shared_bans_ask_about(struct api_request *req, const char *room, json_t *users)
 {
     Weir__ChatPolicy *policy = api_own(req, policy_with_lists(req->node, room), release_policy);
     if (policy == NULL) {
         json_decref(users);
-        if (next != NULL && !req->answered) {
-            next(req, data);
-        }
-        return;
+        return !req->answered;
     }
     json_t *question = api_own_json(req, json_pack("{s:o}", "users", users));
-    json_t *lists =
-        req->shared_bans != NULL ? req->shared_bans->lists : api_own_json(req, json_object());
-    struct shared_bans *s = api_alloc(req, sizeof(*s));
-    if (s == NULL || !api_check(req, question != NULL ? 0 : WEIR_ENOMEM, "shared bans")) {
-        return;
+    if (!make_room_for_answers(req) ||
+        !api_check(req, question != NULL ? 0 : WEIR_ENOMEM, "shared bans")) {
+        return false;
     }
-    *s = (struct shared_bans){
-        .lists = lists, .policy = policy, .own_body = req->body, .next = next, .data = data};
-    req->shared_bans = s;
+    json_t *own_body = req->body;
     req->body = question;
-    ask_next_list(req);
+    for (size_t i = 0; i < policy->n_entries && !req->answered; i++) {
+        if (is_list_to_ask(req->node, policy->entries[i])) {
+            ask_list(req, policy->entries[i]->ban_list->channel);
+        }
+    }
+    req->body = own_body;
+    return !req->answered;
 }
 
 void shared_bans_ask(struct api_request *req)
@@ -139,7 +126,7 @@ void shared_bans_ask(struct api_request *req)
     const struct endpoint *e = req->endpoint;
     bool adds = strcmp(e->method, "POST") == 0 || strcmp(e->method, "PUT") == 0;
     if (e->right == API_USER && adds) {
-        shared_bans_ask_about(req, req->name, json_pack("[s]", req->who.user), NULL, NULL);
+        shared_bans_ask_about(req, req->name, json_pack("[s]", req->who.user));
     }
 }
 

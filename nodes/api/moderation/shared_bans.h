@@ -8,12 +8,11 @@
 /* True if the room applies a list of other homes. */
 bool shared_bans_are_away(const struct node *node, const char *room);
 
-/* A step before a user adds something to the channel req->name: asks about that user. */
+/* Before a user adds something to the channel req->name: asks about that user. */
 void shared_bans_ask(struct api_request *req);
-/* Asks about an array of names, which it takes. Then it calls `next` as a step, or at once if the
- * room has no such list. `next` may be NULL. */
-void shared_bans_ask_about(struct api_request *req, const char *room, json_t *users,
-                           void (*next)(struct api_request *req, void *data), void *data);
+/* Asks about an array of names, which it takes. It waits only if the room has such a list. False:
+ * the request is answered. */
+bool shared_bans_ask_about(struct api_request *req, const char *room, json_t *users);
 
 /* For the gate: a list whose homes have said that it has the user. NULL: there is none. */
 const char *shared_bans_list_of(const struct api_request *req, const char *user);

@@ -37,8 +37,8 @@ void staff_check_reason(struct api_request *req)
     }
 }
 
-void staff_record(struct api_request *req, const char *action, const char *user,
-                  const char *channel, const char *target)
+void staff_start_record(struct api_request *req, const char *action, const char *user,
+                        const char *channel, const char *target)
 {
     Weir__StaffAction m = WEIR__STAFF_ACTION__INIT;
     if (!staff_is_acting(req)) {
@@ -56,8 +56,15 @@ void staff_record(struct api_request *req, const char *action, const char *user,
     log_info("staff_action", "action=%s by=%s user=%s channel=%s target=%s", action, m.by, user,
              channel, target);
     if (views_support(req->views, VIEW_ACCOUNTS, STAFF_ACTION_KEY, VIEW_RULES_8)) {
-        api_old_submit_beside(req, "action", VIEW_ACCOUNTS, STAFF_ACTION_KEY, &m.base);
+        api_start_submit_beside(req, "action", VIEW_ACCOUNTS, STAFF_ACTION_KEY, &m.base);
     }
+}
+
+bool staff_record(struct api_request *req, const char *action, const char *user,
+                  const char *channel, const char *target)
+{
+    staff_start_record(req, action, user, channel, target);
+    return api_await(req, "record");
 }
 
 /* --- Suspending --- */
@@ -89,10 +96,14 @@ static void submit_suspension(struct api_request *req, bool of_channel)
     api_prepare(
         req, 200,
         json_pack("{s:s, s:b}", of_channel ? "channel" : "user", req->name, "suspended", m.on));
-    if (m.on) {
-        API_STEPS(req, of_channel ? owned_suspend_channel : owned_suspend_user);
+    if (!api_submit(req, "suspension", VIEW_ACCOUNTS, req->name, &m.base, 0) || !m.on) {
+        return;
     }
-    api_old_submit(req, "suspension", VIEW_ACCOUNTS, req->name, &m.base, 0);
+    if (of_channel) {
+        owned_suspend_channel(req);
+    } else {
+        owned_suspend_user(req);
+    }
 }
 
 static void set_user(struct api_request *req)
@@ -100,7 +111,7 @@ static void set_user(struct api_request *req)
     (void)api_find_user(req, req->name);
     check_rank(req, req->name);
     (void)api_require_rules(req, VIEW_ACCOUNTS, req->name, VIEW_RULES_8);
-    staff_record(req, suspends(req) ? "suspend_user" : "restore_user", req->name, "", "");
+    staff_start_record(req, suspends(req) ? "suspend_user" : "restore_user", req->name, "", "");
     submit_suspension(req, false);
 }
 
@@ -119,7 +130,8 @@ static void set_channel(struct api_request *req)
         check_rank(req, ch.owner);
     }
     (void)api_require_rules(req, VIEW_ACCOUNTS, req->name, VIEW_RULES_8);
-    staff_record(req, suspends(req) ? "suspend_channel" : "restore_channel", "", req->name, "");
+    staff_start_record(req, suspends(req) ? "suspend_channel" : "restore_channel", "", req->name,
+                       "");
     submit_suspension(req, true);
 }
 
@@ -143,18 +155,16 @@ static int actions_step(struct api_list *l)
     return accounts_staff_actions(l->views, before, list_action, l);
 }
 
-static void list_actions(struct api_request *req)
+static void get_actions(struct api_request *req)
 {
-    struct api_list *list = api_old_list_paged(req, "actions", actions_step);
+    if (!api_catch_up(req, VIEW_ACCOUNTS, STAFF_ACTION_KEY)) {
+        return;
+    }
+    struct api_list *list = api_list_new_paged(req, "actions", actions_step);
     if (list != NULL && list->limit == 0) {
         list->limit = ACTIONS_PAGE;
     }
-}
-
-static void get_actions(struct api_request *req)
-{
-    API_STEPS(req, list_actions);
-    api_old_catch_up(req, VIEW_ACCOUNTS, STAFF_ACTION_KEY);
+    api_list_send(list);
 }
 
 const struct endpoint api_staff[] = {

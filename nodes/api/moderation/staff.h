@@ -11,9 +11,12 @@
 bool staff_is_acting(const struct api_request *req);
 /* Records the request's action with its author and the member `reason`, unless the user acts with a
  * role in the channel. Call it once the request is known to be valid. Unused texts are "". */
-void staff_record(struct api_request *req, const char *action, const char *user,
+bool staff_record(struct api_request *req, const char *action, const char *user,
                   const char *channel, const char *target);
-/* A step before every endpoint. A `reason` refused later would leave a change unrecorded. */
+/* The same, in parallel with the change that it is about. */
+void staff_start_record(struct api_request *req, const char *action, const char *user,
+                        const char *channel, const char *target);
+/* It runs before every endpoint. A `reason` refused later would leave a change unrecorded. */
 void staff_check_reason(struct api_request *req);
 
 #endif
