@@ -37,9 +37,13 @@ static json_t *personal_channel_json(struct views *views, const struct chosen_ch
     return json;
 }
 
-static void choose(struct api_request *req)
+/* NULL: the request is answered. */
+static const struct choice *choose(struct api_request *req)
 {
-    choose_channels(req, (struct choice_options){.with_others = true});
+    if (!api_find_self(req)) {
+        return NULL;
+    }
+    return choose_channels(req, follows_fetch(req), (struct choice_options){.with_others = true});
 }
 
 /* --- The list --- */
@@ -50,9 +54,12 @@ static bool has_tie(const struct chosen_channel *ch, const char *tie)
     return tie == NULL || ch->is_unanswered == (strcmp(tie, tie_names[TIE_UNANSWERED]) == 0);
 }
 
-static void reply_page(struct api_request *req)
+static void get_channels(struct api_request *req)
 {
-    const struct choice *choice = req->state;
+    const struct choice *choice = choose(req);
+    if (choice == NULL) {
+        return;
+    }
     const char *after = api_query_text(req, "after");
     const char *tie = api_query_text(req, "tie");
     size_t limit = api_query_number(req, "limit", PAGE_MAX);
@@ -80,25 +87,12 @@ static void reply_page(struct api_request *req)
                         req->is_incomplete));
 }
 
-static void get_channels(struct api_request *req)
-{
-    if (api_find_self(req)) {
-        API_STEPS(req, follows_fetch, choose, reply_page);
-    }
-}
-
 /* --- The home screen --- */
 
 struct shelf {
     struct fair_list places;
-    json_t *channels; /* in req->prepared */
+    json_t *channels; /* in the response */
     struct upcoming events;
-};
-
-struct home_screen {
-    const struct choice *choice;
-    size_t n_visited;
-    struct shelf own, other;
 };
 
 /* A class or a subscription comes before a follow, but only with the user's consent. */
@@ -127,26 +121,6 @@ static void add_to_shelf(struct api_request *req, const struct chosen_channel *c
     }
 }
 
-static bool visit_next(struct api_request *req)
-{
-    struct home_screen *home = req->state;
-    if (home->n_visited == home->choice->n) {
-        return false;
-    }
-    const struct chosen_channel *ch = &home->choice->channels[home->n_visited++];
-    if (is_yours(ch)) {
-        add_to_shelf(req, ch, &home->own);
-    } else if (is_unlisted(req->views, ch)) {
-        add_to_shelf(req, ch, &home->other);
-    }
-    return true;
-}
-
-static void visit_channels(struct api_request *req)
-{
-    api_old_in_slices(req, visit_channels, visit_next);
-}
-
 static void shelf_init(struct shelf *shelf, const json_t *home, const char *channels,
                        const char *events)
 {
@@ -155,27 +129,28 @@ static void shelf_init(struct shelf *shelf, const json_t *home, const char *chan
     upcoming_init(&shelf->events, json_object_get(home, events));
 }
 
-static void prepare_home(struct api_request *req)
-{
-    const struct choice *choice = req->state;
-    struct home_screen *home = api_old_state(req, sizeof(*home));
-    if (home == NULL) {
-        return;
-    }
-    home->choice = choice;
-    api_prepare(req, 200,
-                json_pack("{s:[], s:[], s:[], s:[], s:b}", "channels", "events", "other_channels",
-                          "other_events", "incomplete", req->is_incomplete));
-    shelf_init(&home->own, req->prepared, "channels", "events");
-    shelf_init(&home->other, req->prepared, "other_channels", "other_events");
-    API_STEPS(req, visit_channels);
-}
-
 static void get_home(struct api_request *req)
 {
-    if (api_find_self(req)) {
-        API_STEPS(req, follows_fetch, choose, prepare_home);
+    const struct choice *choice = choose(req);
+    if (choice == NULL) {
+        return;
     }
+    json_t *home = api_own_json(req, json_pack("{s:[], s:[], s:[], s:[], s:b}", "channels",
+                                               "events", "other_channels", "other_events",
+                                               "incomplete", req->is_incomplete));
+    struct shelf own = {0}, other = {0};
+    shelf_init(&own, home, "channels", "events");
+    shelf_init(&other, home, "other_channels", "other_events");
+    for (size_t i = 0; i < choice->n && !req->answered; i++) {
+        const struct chosen_channel *ch = &choice->channels[i];
+        if (is_yours(ch)) {
+            add_to_shelf(req, ch, &own);
+        } else if (is_unlisted(req->views, ch)) {
+            add_to_shelf(req, ch, &other);
+        }
+        api_yield(req);
+    }
+    api_reply(req, 200, json_incref(home));
 }
 
 const struct endpoint api_own_channels[] = {

@@ -16,7 +16,7 @@
 struct choosing {
     struct choice choice;
     struct choice_options options;
-    size_t n_sorted, n_judged, n_weighed;
+    size_t n_sorted;
     json_t *related;   /* their names as keys */
     json_t *elsewhere; /* the names of the channels that other nodes must judge */
     json_t *verdicts;
@@ -65,36 +65,23 @@ static void add_verdict(struct api_request *req, struct choosing *c, const char 
     }
 }
 
-static bool judge_next_for_caller(struct api_request *req)
+static void judge_at_home(struct api_request *req)
 {
-    struct choosing *c = req->state;
     const json_t *names = json_object_get(req->body, "channels");
-    const char *channel = json_string_value(json_array_get(names, c->n_judged++));
-    if (channel != NULL && name_valid(channel) && api_covers(req, channel)) {
-        add_verdict(req, c, channel);
-    }
-    return channel != NULL;
-}
-
-static void judge_for_caller(struct api_request *req)
-{
-    api_old_in_slices(req, judge_for_caller, judge_next_for_caller);
-}
-
-static void begin_at_home(struct api_request *req)
-{
-    struct choosing *c = api_old_state(req, sizeof(*c));
-    if (c == NULL) {
-        return;
-    }
-    c->options.with_signals = has_flag(req->body, "with_signals");
-    c->options.only_live = has_flag(req->body, "only_live");
     api_prepare(req, 200, json_pack("{s:[]}", "verdicts"));
-    c->verdicts = json_object_get(req->prepared, "verdicts");
-    API_STEPS(req, judge_for_caller);
+    struct choosing c = {.options.with_signals = has_flag(req->body, "with_signals"),
+                         .options.only_live = has_flag(req->body, "only_live"),
+                         .verdicts = json_object_get(req->prepared, "verdicts")};
+    for (size_t i = 0; json_is_string(json_array_get(names, i)) && !req->answered; i++) {
+        const char *channel = json_string_value(json_array_get(names, i));
+        if (name_valid(channel) && api_covers(req, channel)) {
+            add_verdict(req, &c, channel);
+        }
+        api_yield(req);
+    }
 }
 
-const struct api_home_step home_judge_channels = {.name = "judge_channels", .run = begin_at_home};
+const struct api_home_step home_judge_channels = {.name = "judge_channels", .run = judge_at_home};
 
 /* --- Candidates --- */
 
@@ -125,9 +112,8 @@ static struct chosen_channel *add_candidate(struct choosing *c, const char *name
     return ch;
 }
 
-static int gather_candidates(struct api_request *req, struct choosing *c)
+static int gather_candidates(struct api_request *req, struct choosing *c, const json_t *follows)
 {
-    const json_t *follows = json_object_get(req->remote, "follows");
     struct related_channels related;
     int rc = watch_related_channels(req->views, req->user.name, &related);
     if (rc == 0 && c->options.with_others) {
@@ -191,41 +177,33 @@ static void judge_or_put_off(struct api_request *req, struct choosing *c, struct
     }
 }
 
-static bool judge_next(struct api_request *req)
+static bool judge_here(struct api_request *req, struct choosing *c)
 {
-    struct choosing *c = req->state;
-    if (c->n_judged < c->choice.n) {
-        judge_or_put_off(req, c, &c->choice.channels[c->n_judged++]);
+    for (size_t i = 0; i < c->choice.n && !req->answered; i++) {
+        judge_or_put_off(req, c, &c->choice.channels[i]);
+        api_yield(req);
     }
-    return c->n_judged < c->choice.n;
+    return !req->answered;
 }
 
-static void judge_here(struct api_request *req)
+static bool ask_other_homes(struct api_request *req, const struct choosing *c)
 {
-    api_old_in_slices(req, judge_here, judge_next);
-}
-
-static void join_verdicts(struct api_request *req)
-{
-    const struct choosing *c = req->state;
-    if (json_array_extend(c->verdicts, api_own_json(req, api_old_joined(req, "verdicts"))) != 0) {
-        (void)api_check(req, WEIR_ENOMEM, "channels");
-    }
-}
-
-static void ask_other_homes(struct api_request *req)
-{
-    const struct choosing *c = req->state;
     if (json_array_size(c->elsewhere) == 0) {
-        return;
+        return true;
     }
     req->body =
         api_own_json(req, json_pack("{s:O, s:b, s:b}", "channels", c->elsewhere, "with_signals",
                                     c->options.with_signals, "only_live", c->options.only_live));
-    if (api_check(req, req->body != NULL ? 0 : WEIR_ENOMEM, "channels")) {
-        API_STEPS(req, join_verdicts);
-        api_old_try_homes_of(req, &home_judge_channels, c->elsewhere);
+    if (!api_check(req, req->body != NULL ? 0 : WEIR_ENOMEM, "channels")) {
+        return false;
     }
+    const json_t *answers = api_try_homes_of(req, &home_judge_channels, c->elsewhere);
+    if (answers == NULL) {
+        return false;
+    }
+    const int rc =
+        json_array_extend(c->verdicts, api_own_json(req, api_joined(answers, "verdicts")));
+    return api_check(req, rc == 0 ? 0 : WEIR_ENOMEM, "channels");
 }
 
 static void apply_verdict(const struct choosing *c, const json_t *verdict)
@@ -253,45 +231,31 @@ static int mark_owned(void *choosing, const char *channel)
     return 0;
 }
 
-static bool weigh_next(struct api_request *req)
+static bool weigh_ties(struct api_request *req, struct choice *choice)
 {
-    struct choosing *c = req->state;
-    if (c->n_weighed == c->choice.n) {
-        return false;
+    const char *user = req->user.name;
+    for (size_t i = 0; i < choice->n && !req->answered; i++) {
+        struct chosen_channel *ch = &choice->channels[i];
+        /* Nobody can answer until the upgrade is finalized. */
+        if (ch->is_tied && ch->is_visible &&
+            views_support(req->views, VIEW_ACCOUNTS, user, TIE_RULES)) {
+            ch->is_unanswered = tie_to_channel(req->views, user, ch->name) != TIE_ACCEPTED;
+        }
+        api_yield(req);
     }
-    struct chosen_channel *ch = &c->choice.channels[c->n_weighed++];
-    /* Nobody can answer until the upgrade is finalized. */
-    if (ch->is_tied && ch->is_visible &&
-        views_support(req->views, VIEW_ACCOUNTS, req->user.name, TIE_RULES)) {
-        ch->is_unanswered = tie_to_channel(req->views, req->user.name, ch->name) != TIE_ACCEPTED;
-    }
-    return true;
+    return !req->answered;
 }
 
-static void weigh_ties(struct api_request *req)
+static bool apply_verdicts(struct api_request *req, struct choosing *c)
 {
-    api_old_in_slices(req, weigh_ties, weigh_next);
-}
-
-static void apply_verdicts(struct api_request *req)
-{
-    struct choosing *c = req->state;
     if (json_array_size(c->verdicts) == 0) {
-        return;
+        return true;
     }
     for (size_t i = 0; i < json_array_size(c->verdicts); i++) {
         apply_verdict(c, json_array_get(c->verdicts, i));
     }
     int rc = accounts_channels_of(req->views, req->user.name, mark_owned, c);
-    if (api_check(req, rc, "channels")) {
-        API_STEPS(req, weigh_ties);
-    }
-}
-
-static void conclude(struct api_request *req)
-{
-    struct choosing *c = req->state;
-    req->state = &c->choice;
+    return api_check(req, rc, "channels") && weigh_ties(req, &c->choice);
 }
 
 void choice_add_tie(const struct chosen_channel *channel, json_t *object)
@@ -302,17 +266,21 @@ void choice_add_tie(const struct chosen_channel *channel, json_t *object)
     }
 }
 
-void choose_channels(struct api_request *req, struct choice_options options)
+const struct choice *choose_channels(struct api_request *req, const json_t *follows,
+                                     struct choice_options options)
 {
-    struct choosing *c = api_old_state(req, sizeof(*c));
+    struct choosing *c = follows != NULL ? api_alloc(req, sizeof(*c)) : NULL;
     if (c == NULL) {
-        return;
+        return NULL;
     }
     c->options = options;
     c->related = api_own_json(req, json_object());
     c->elsewhere = api_own_json(req, json_array());
     c->verdicts = api_own_json(req, json_array());
-    if (api_check(req, gather_candidates(req, c), "channels")) {
-        API_STEPS(req, judge_here, ask_other_homes, apply_verdicts, conclude);
+    const int rc = gather_candidates(req, c, json_object_get(follows, "follows"));
+    if (!api_check(req, rc, "channels") || !judge_here(req, c) || !ask_other_homes(req, c) ||
+        !apply_verdicts(req, c)) {
+        return NULL;
     }
+    return &c->choice;
 }

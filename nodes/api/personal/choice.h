@@ -30,9 +30,10 @@ struct choice {
     struct chosen_channel *channels; /* by name */
 };
 
-/* For req->user, directly after follows_fetch. The next step finds a `struct choice` in req->state.
- * Homes that don't answer set req->is_incomplete. */
-void choose_channels(struct api_request *req, struct choice_options options);
+/* For req->user, with the result of follows_fetch. The choice belongs to the request. NULL: that is
+ * answered, as it is if `follows` is NULL. Homes that don't answer set req->is_incomplete. */
+const struct choice *choose_channels(struct api_request *req, const json_t *follows,
+                                     struct choice_options options);
 
 /* Adds the field `tie` to an object about the channel, if it has one. */
 void choice_add_tie(const struct chosen_channel *channel, json_t *object);

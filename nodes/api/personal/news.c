@@ -146,9 +146,8 @@ static int add_channel(struct api_request *req, const struct chosen_channel *ch,
     return add_stream(req, ch, lists);
 }
 
-static void reply_news(struct api_request *req)
+static void reply_news(struct api_request *req, const struct choice *choice)
 {
-    const struct choice *choice = req->state;
     struct news_lists lists = {.news = json_array(), .signals = api_own_json(req, json_array())};
     lists.others = is_asked_for(req, "others") ? json_array() : NULL;
     lists.follows = is_asked_for(req, "follows") ? json_array() : NULL;
@@ -165,12 +164,13 @@ static void reply_news(struct api_request *req)
 }
 
 /* A page asks for the follows when it loads, and when it then keeps the news current by itself. */
-static void choose(struct api_request *req)
+static const struct choice *choose(struct api_request *req)
 {
-    bool is_poll = !is_asked_for(req, "follows");
-    choose_channels(req, (struct choice_options){.with_others = is_asked_for(req, "others"),
-                                                 .with_signals = !is_poll,
-                                                 .only_live = is_poll});
+    const bool is_poll = !is_asked_for(req, "follows");
+    const struct choice_options options = {
+        .with_others = is_asked_for(req, "others"), .with_signals = !is_poll, .only_live = is_poll};
+    const json_t *follows = is_poll ? follows_fetch_recent(req) : follows_fetch(req);
+    return choose_channels(req, follows, options);
 }
 
 static void get_news(struct api_request *req)
@@ -178,9 +178,9 @@ static void get_news(struct api_request *req)
     if (!directory_has_live_copy(req->node->live_channels) && api_hand_to_directory(req)) {
         return;
     }
-    if (api_find_self(req)) {
-        api_step fetch = is_asked_for(req, "follows") ? follows_fetch : follows_fetch_recent;
-        API_STEPS(req, fetch, choose, reply_news);
+    const struct choice *choice = api_find_self(req) ? choose(req) : NULL;
+    if (choice != NULL) {
+        reply_news(req, choice);
     }
 }
 

@@ -21,18 +21,15 @@ static bool has_history(struct api_request *req)
     return api_check(req, rc == WEIR_ENOTFOUND ? 0 : rc, "history") && is_enabled;
 }
 
-static void prepare_choice(struct api_request *req)
+static void choice_at_home(struct api_request *req)
 {
+    if (!api_try_catch_up(req, VIEW_LIFECYCLE, req->user.name)) {
+        return;
+    }
     bool is_enabled = has_history(req);
     if (!req->answered) {
         api_prepare(req, 200, json_pack("{s:b}", "enabled", is_enabled));
     }
-}
-
-static void choice_at_home(struct api_request *req)
-{
-    API_STEPS(req, prepare_choice);
-    api_old_try_catch_up(req, VIEW_LIFECYCLE, req->user.name);
 }
 
 const struct api_home_step home_history = {.name = "history", .run = choice_at_home};
@@ -54,21 +51,18 @@ static int add_position(void *list, uint64_t broadcast, const Weir__StoredPositi
     return json_array_append_new(list, json) == 0 ? 0 : WEIR_ENOMEM;
 }
 
-static void prepare_list(struct api_request *req)
+/* Another device may have written through another home. */
+static void list_at_home(struct api_request *req)
 {
+    if (!api_try_catch_up(req, VIEW_LIFECYCLE, req->user.name)) {
+        return;
+    }
     json_t *list = api_own_json(req, json_array());
     bool is_enabled = has_history(req);
     if (!req->answered &&
         api_check(req, positions_of(req->views, req->user.name, add_position, list), "positions")) {
         api_prepare(req, 200, list_json(req, list, is_enabled));
     }
-}
-
-/* Another device may have written through another home. */
-static void list_at_home(struct api_request *req)
-{
-    API_STEPS(req, prepare_list);
-    api_old_try_catch_up(req, VIEW_LIFECYCLE, req->user.name);
 }
 
 const struct api_home_step home_positions = {.name = "positions", .run = list_at_home};
@@ -118,11 +112,6 @@ static void reply_position(struct api_request *req, bool is_stored)
     api_reply(req, 200, json_pack("{s:s, s:b}", "broadcast", req->id, "stored", is_stored));
 }
 
-static void reply_verdict(struct api_request *req)
-{
-    reply_position(req, req->verdict == VERDICT_OK);
-}
-
 /* A refused record would stay in the log, so none is written without a history. */
 static void store_position(struct api_request *req, bool is_enabled)
 {
@@ -131,13 +120,9 @@ static void store_position(struct api_request *req, bool is_enabled)
         return;
     }
     const Weir__PositionSet m = position_of(req);
-    API_STEPS(req, reply_verdict);
-    api_old_submit(req, "position", VIEW_LIFECYCLE, req->user.name, &m.base, ACCEPT(PAUSED));
-}
-
-static void store_as_chosen(struct api_request *req)
-{
-    store_position(req, json_is_true(json_object_get(req->remote, "enabled")));
+    if (api_submit(req, "position", VIEW_LIFECYCLE, req->user.name, &m.base, ACCEPT(PAUSED))) {
+        reply_position(req, req->verdict == VERDICT_OK);
+    }
 }
 
 static void put_position(struct api_request *req)
@@ -152,26 +137,28 @@ static void put_position(struct api_request *req)
         store_position(req, req->node->config->accounts_watch_history != 0);
         return;
     }
-    API_STEPS(req, store_as_chosen);
-    api_old_ask_home(req, &home_history, req->user.name);
+    const json_t *choice = api_ask_home(req, &home_history, req->user.name);
+    if (choice != NULL) {
+        store_position(req, json_is_true(json_object_get(choice, "enabled")));
+    }
 }
 
 static void delete_position(struct api_request *req)
 {
     Weir__PositionDelete m = WEIR__POSITION_DELETE__INIT;
     m.broadcast_id = node_id_parse(req->id);
-    if (may_change_position(req)) {
-        api_prepare(req, 200, json_pack("{s:s}", "broadcast", req->id));
-        api_old_submit(req, "position", VIEW_LIFECYCLE, req->user.name, &m.base, 0);
+    if (may_change_position(req) &&
+        api_submit(req, "position", VIEW_LIFECYCLE, req->user.name, &m.base, 0)) {
+        api_reply(req, 200, json_pack("{s:s}", "broadcast", req->id));
     }
 }
 
 static void delete_positions(struct api_request *req)
 {
     const Weir__PositionsClear m = WEIR__POSITIONS_CLEAR__INIT;
-    if (may_change(req, HISTORY_RULES)) {
-        api_prepare(req, 200, json_pack("{s:b}", "cleared", true));
-        api_old_submit(req, "history", VIEW_LIFECYCLE, req->user.name, &m.base, 0);
+    if (may_change(req, HISTORY_RULES) &&
+        api_submit(req, "history", VIEW_LIFECYCLE, req->user.name, &m.base, 0)) {
+        api_reply(req, 200, json_pack("{s:b}", "cleared", true));
     }
 }
 
@@ -179,9 +166,9 @@ static void put_history(struct api_request *req)
 {
     Weir__HistoryChoice m = WEIR__HISTORY_CHOICE__INIT;
     m.enabled = api_flag(req, "enabled", false);
-    if (!req->answered && may_change(req, HISTORY_RULES)) {
-        api_prepare(req, 200, json_pack("{s:b}", "enabled", m.enabled));
-        api_old_submit(req, "history", VIEW_LIFECYCLE, req->user.name, &m.base, 0);
+    if (!req->answered && may_change(req, HISTORY_RULES) &&
+        api_submit(req, "history", VIEW_LIFECYCLE, req->user.name, &m.base, 0)) {
+        api_reply(req, 200, json_pack("{s:b}", "enabled", m.enabled));
     }
 }
 

@@ -40,8 +40,8 @@ static void reply_ties(struct api_request *req)
 
 static void get_ties(struct api_request *req)
 {
-    if (api_find_self(req)) {
-        group_catch_up(req, reply_ties);
+    if (api_find_self(req) && group_catch_up(req)) {
+        reply_ties(req);
     }
 }
 
@@ -63,26 +63,27 @@ static Weir__TieAnswer given_answer(struct api_request *req)
     return m;
 }
 
-static void check_room(struct api_request *req)
+static void submit_answer(struct api_request *req, const char *key, const Weir__TieAnswer *m)
 {
+    if (!api_require_rules(req, VIEW_ACCOUNTS, key, TIE_RULES) ||
+        !api_submit(req, "membership", VIEW_ACCOUNTS, key, &m->base, ACCEPT(LIMIT))) {
+        return;
+    }
     if (req->verdict == VERDICT_LIMIT) {
         api_error(req, 409, "limit",
                   "at most %d answers about channels, and as many about users; undo one first",
                   TIE_ANSWERS_MAX);
+        return;
     }
+    reply_ties(req);
 }
 
-static void submit_answer(struct api_request *req, const char *key, const Weir__TieAnswer *m)
-{
-    if (api_require_rules(req, VIEW_ACCOUNTS, key, TIE_RULES)) {
-        API_STEPS(req, check_room, reply_ties);
-        api_old_submit(req, "membership", VIEW_ACCOUNTS, key, &m->base, ACCEPT(LIMIT));
-    }
-}
-
-static void answer_channel(struct api_request *req)
+static void change_channel(struct api_request *req)
 {
     struct account_channel channel;
+    if (!api_find_self(req) || !group_catch_up(req)) {
+        return;
+    }
     Weir__TieAnswer m = given_answer(req);
     m.channel = req->name;
     if (!api_check(req, accounts_channel(req->views, req->name, &channel), "channel")) {
@@ -96,9 +97,12 @@ static void answer_channel(struct api_request *req)
 }
 
 /* A refusal can be undone after the refused account was deleted. */
-static void answer_user(struct api_request *req)
+static void change_user(struct api_request *req)
 {
     struct account_user owner;
+    if (!api_find_self(req) || !group_catch_up(req)) {
+        return;
+    }
     Weir__TieAnswer m = given_answer(req);
     m.owner = req->name;
     if (strcmp(m.owner, m.user) == 0) {
@@ -110,9 +114,12 @@ static void answer_user(struct api_request *req)
     }
 }
 
-static void answer_group(struct api_request *req)
+static void change_group(struct api_request *req)
 {
     struct account_group group;
+    if (!api_find_self(req) || !group_catch_up(req)) {
+        return;
+    }
     Weir__TieAnswer m = given_answer(req);
     m.group = node_id_parse(req->id);
     if (!api_check(req, accounts_group(req->views, m.group, &group), "membership")) {
@@ -123,30 +130,8 @@ static void answer_group(struct api_request *req)
         submit_answer(req, key, &m);
     } else if (tie_has_left(req->views, m.user, &group)) {
         reply_ties(req);
-    } else if (api_require_rules(req, VIEW_ACCOUNTS, key, TIE_RULES)) {
-        API_STEPS(req, reply_ties);
-        group_leave(req, &group);
-    }
-}
-
-static void change_channel(struct api_request *req)
-{
-    if (api_find_self(req)) {
-        group_catch_up(req, answer_channel);
-    }
-}
-
-static void change_user(struct api_request *req)
-{
-    if (api_find_self(req)) {
-        group_catch_up(req, answer_user);
-    }
-}
-
-static void change_group(struct api_request *req)
-{
-    if (api_find_self(req)) {
-        group_catch_up(req, answer_group);
+    } else if (api_require_rules(req, VIEW_ACCOUNTS, key, TIE_RULES) && group_leave(req, &group)) {
+        reply_ties(req);
     }
 }
 

@@ -120,6 +120,7 @@ void upcoming_add(struct api_request *req, const struct chosen_channel *ch, stru
  * or audience shows at once. While one request scans, the others use the former names. */
 
 struct scan {
+    const struct api_request *req;
     struct private_place place;
     uint64_t n_events;
     json_t *channels;        /* {channel, start_ms} */
@@ -138,9 +139,8 @@ static bool may_have_room(const struct fair_list *places, int64_t start_ms)
     return start_ms != EVENT_NEVER && fair_list_has_room(places, &claim);
 }
 
-static int note_channel(const struct api_request *req, const char *name, int64_t start_ms)
+static int note_channel(struct scan *scan, const char *name, int64_t start_ms)
 {
-    struct scan *scan = req->state;
     for (size_t i = 0; i < json_array_size(scan->channels); i++) {
         if (strcmp(channel_at(scan->channels, i), name) == 0) {
             start_ms = MIN(start_ms, start_of(json_array_get(scan->channels, i)));
@@ -148,7 +148,7 @@ static int note_channel(const struct api_request *req, const char *name, int64_t
             break;
         }
     }
-    const struct channel_owner owner = channel_owner_of(req->node, name);
+    const struct channel_owner owner = channel_owner_of(scan->req->node, name);
     const struct fair_claim claim = fair_claim_of(owner.name, 0, start_ms);
     return fair_list_add_json(
         &scan->places, &claim, scan->channels,
@@ -157,8 +157,8 @@ static int note_channel(const struct api_request *req, const char *name, int64_t
 
 static int scan_event(void *data, const Weir__PrivateRecord *record)
 {
-    const struct api_request *req = data;
-    struct scan *scan = req->state;
+    struct scan *scan = data;
+    const struct api_request *req = scan->req;
     struct schedule_event event;
     char channel[NAME_LEN_MAX + 1];
     uint64_t id = event_record_split(record->name, channel);
@@ -172,7 +172,7 @@ static int scan_event(void *data, const Weir__PrivateRecord *record)
         !event_reader_reads(&anybody, req->api->zones, &event)) {
         return 0;
     }
-    return note_channel(req, channel, start_ms);
+    return note_channel(scan, channel, start_ms);
 }
 
 static uint64_t steady_ms(const struct api_request *req)
@@ -191,30 +191,36 @@ static void keep_result(struct api_request *req, const struct scan *scan)
     free(text);
 }
 
-static bool scan_slice(struct api_request *req)
+/* Returns the channels, which belong to the request. That may be answered afterwards. */
+static const json_t *scan_events(struct api_request *req)
 {
-    struct scan *scan = req->state;
-    int rc =
-        private_slice(req->views, PRIVATE_BODY(EVENT), &scan->place, SLICE_EVENTS, scan_event, req);
-    if (rc == 0) {
-        keep_result(req, scan);
-    }
-    return api_check(req, MIN(rc, 0), "schedule") && rc == 1;
+    struct scan scan = {.req = req, .channels = api_own_json(req, json_array())};
+    int rc = 0;
+    memo_put(&req->api->upcoming, FRESH_KEY, "", steady_ms(req), SCAN_MS_MAX);
+    fair_list_init(&scan.places, CHANNELS_MAX, OF_ACCOUNT);
+    do {
+        rc = private_slice(req->views, PRIVATE_BODY(EVENT), &scan.place, SLICE_EVENTS, scan_event,
+                           &scan);
+        if (rc == 0) {
+            keep_result(req, &scan);
+        }
+    } while (api_check(req, rc, "schedule") && api_yield(req) && rc == 1);
+    return scan.channels;
 }
 
-static void scan_events(struct api_request *req)
+static const json_t *kept_channels(struct api_request *req)
 {
-    api_old_in_slices(req, scan_events, scan_slice);
+    const char *kept = memo_get(&req->api->upcoming, CHANNELS_KEY, steady_ms(req), NULL);
+    return api_own_json(req, json_loads(kept != NULL ? kept : "[]", 0, NULL));
 }
 
-static void reply_events(struct api_request *req)
+static void reply_events(struct api_request *req, const json_t *channels)
 {
-    const struct scan *scan = req->state;
     struct upcoming list;
     upcoming_init(&list, json_array());
-    for (size_t i = 0; i < json_array_size(scan->channels); i++) {
-        const char *channel = channel_at(scan->channels, i);
-        int64_t start_ms = start_of(json_array_get(scan->channels, i));
+    for (size_t i = 0; i < json_array_size(channels); i++) {
+        const char *channel = channel_at(channels, i);
+        int64_t start_ms = start_of(json_array_get(channels, i));
         if (may_have_room(&list.places, start_ms) &&
             watch_site_lists_channel(req->views, channel)) {
             struct chosen_channel listed = {0};
@@ -227,21 +233,11 @@ static void reply_events(struct api_request *req)
 
 static void get_schedule(struct api_request *req)
 {
-    struct memo *memo = &req->api->upcoming;
-    struct scan *scan = api_old_state(req, sizeof(*scan));
-    if (scan == NULL) {
-        return;
+    const bool is_fresh = memo_get(&req->api->upcoming, FRESH_KEY, steady_ms(req), NULL) != NULL;
+    const json_t *channels = is_fresh ? kept_channels(req) : scan_events(req);
+    if (!req->answered) {
+        reply_events(req, channels);
     }
-    API_STEPS(req, reply_events);
-    if (memo_get(memo, FRESH_KEY, steady_ms(req), NULL) != NULL) {
-        const char *kept = memo_get(memo, CHANNELS_KEY, steady_ms(req), NULL);
-        scan->channels = api_own_json(req, json_loads(kept != NULL ? kept : "[]", 0, NULL));
-        return;
-    }
-    memo_put(memo, FRESH_KEY, "", steady_ms(req), SCAN_MS_MAX);
-    scan->channels = api_own_json(req, json_array());
-    fair_list_init(&scan->places, CHANNELS_MAX, OF_ACCOUNT);
-    API_STEPS(req, scan_events);
 }
 
 const struct endpoint api_upcoming[] = {
