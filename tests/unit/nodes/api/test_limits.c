@@ -32,16 +32,12 @@ int __wrap_views_submit(struct views *views, enum view_topic topic, const char *
     return __real_views_submit(views, topic, key, value, len, req, cb);
 }
 
-static void note_outcome(struct api_request *req)
-{
-    outcome = req->over_limit ? REFUSED : ALLOWED;
-}
-
 static void reserve(struct api_request *req)
 {
     req->tolerant = true;
-    API_STEPS(req, note_outcome);
-    api_limit_rate(req, limit, "vera", NULL);
+    if (api_limit_rate(req, limit, "vera", NULL)) {
+        outcome = req->over_limit ? REFUSED : ALLOWED;
+    }
 }
 
 static void ask(void)
