@@ -36,23 +36,25 @@ static bool read_digests(struct api_request *req, struct digests *ret_digests)
     return ret_digests->terms[0] != '\0' || ret_digests->privacy[0] != '\0';
 }
 
-void consent_require(struct api_request *req)
+bool consent_require(struct api_request *req)
 {
     struct digests digests;
     if (!api_flag(req, "consent", false) && read_digests(req, &digests)) {
         api_field_error(req, "consent", 400, "consent",
                         "signing up needs consent to this site's terms and privacy page");
     }
+    return !req->answered;
 }
 
-void consent_store(struct api_request *req)
+bool consent_store(struct api_request *req)
 {
     struct digests digests;
     Weir__PrivateConsent m = WEIR__PRIVATE_CONSENT__INIT;
-    if (api_flag(req, "consent", false) && read_digests(req, &digests)) {
-        m.accepted_ms = api_now_ms(req);
-        m.terms = digests.terms;
-        m.privacy = digests.privacy;
-        api_old_put_personal(req, &m.base);
+    if (!api_flag(req, "consent", false) || !read_digests(req, &digests)) {
+        return !req->answered;
     }
+    m.accepted_ms = api_now_ms(req);
+    m.terms = digests.terms;
+    m.privacy = digests.privacy;
+    return api_put_personal(req, &m.base);
 }

@@ -1,12 +1,12 @@
-/* Consent to the site's terms and privacy page, as steps of a sign-up. */
+/* Consent to the site's terms and privacy page at a sign-up. */
 #ifndef NODES_API_ACCOUNTS_CONSENT_H
 #define NODES_API_ACCOUNTS_CONSENT_H
 
 #include "nodes/api/request.h"
 
 /* Answers 400 if the site has one of these pages, and the member `consent` is not true. */
-void consent_require(struct api_request *req);
+bool consent_require(struct api_request *req);
 /* Stores for req->user which texts were accepted, if any. */
-void consent_store(struct api_request *req);
+bool consent_store(struct api_request *req);
 
 #endif

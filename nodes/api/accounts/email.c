@@ -93,53 +93,61 @@ static ProtobufCBinaryData seal_address(struct api_request *req, const char *add
     return address[0] != '\0' ? api_seal(req, address, strlen(address)) : (ProtobufCBinaryData){0};
 }
 
-static void store(struct api_request *req, const struct addresses *now)
+static void start_store(struct api_request *req, const struct addresses *now)
 {
     const struct addresses old = addresses_of(req->api, &req->user);
     Weir__PrivateEmail m = WEIR__PRIVATE_EMAIL__INIT;
     m.address = seal_address(req, now->main);
     m.pending = seal_address(req, now->pending);
     m.verified = now->verified;
-    api_old_put_personal(req, &m.base);
+    api_start_put_personal(req, &m.base);
     if (old.verified && strcasecmp(old.main, now->main) != 0) {
-        mailbox_set(req, old.main, false);
+        mailbox_start_set(req, old.main, false);
     }
     if (now->verified) {
-        mailbox_set(req, now->main, true);
+        mailbox_start_set(req, now->main, true);
     }
 }
 
-void email_erase(struct api_request *req)
+static bool store(struct api_request *req, const struct addresses *now)
 {
-    if (api_personal(req, PRIVATE_BODY(EMAIL)) != NULL) {
-        store(req, &(struct addresses){0});
+    start_store(req, now);
+    return api_await(req, "record");
+}
+
+bool email_erase(struct api_request *req)
+{
+    if (api_personal(req, PRIVATE_BODY(EMAIL)) == NULL) {
+        return !req->answered;
     }
+    return store(req, &(struct addresses){0});
 }
 
 /* --- Mails --- */
 
-void email_limit(struct api_request *req, enum api_limit limit, const char *address)
+void email_start_limit(struct api_request *req, enum api_limit limit, const char *address)
 {
     char mailbox[EMAIL_MAX + 1];
     mailbox_normalise(address, true, mailbox, sizeof(mailbox));
-    api_old_limit_rate(req, limit, mailbox, NULL);
-    api_old_limit_client(req, LIMIT_MAILS_OF_CLIENT);
+    api_start_limit_rate(req, limit, mailbox, NULL);
+    api_start_limit_client(req, LIMIT_MAILS_OF_CLIENT);
 }
 
-static void ask_for_confirmation(struct api_request *req)
+static bool ask_for_confirmation(struct api_request *req)
 {
     const struct addresses a = addresses_of(req->api, &req->user);
     char link[LINK_URL_MAX];
     if (req->over_limit || a.main[0] == '\0' || (a.verified && a.pending[0] == '\0')) {
-        return;
+        return true;
     }
     link_make(req->api, "verify", req->user.name, newest_of(&a), VERIFY_MINUTES, link);
     /* No shown name: the address may be a stranger's, who must get no text of this user. */
-    mailer_queue(req->api, req, newest_of(&a), language_of_request(req).code, "confirm",
-                 MAIL_VALUES({"user", req->user.name}, {"link", link}));
+    mailer_start_queue(req->api, req, newest_of(&a), language_of_request(req).code, "confirm",
+                       MAIL_VALUES({"user", req->user.name}, {"link", link}));
+    return api_await(req, "record");
 }
 
-/* `next` is "" if there is none. */
+/* The mail is stored beside the change. `next` is "" if there is none. */
 static void tell_old_address(struct api_request *req, const struct addresses *old, const char *next)
 {
     if (!old->verified || strcasecmp(old->main, next) == 0) {
@@ -147,32 +155,35 @@ static void tell_old_address(struct api_request *req, const struct addresses *ol
     }
     char user[SHOWN_NAME_LABEL_SIZE];
     shown_name_label_of(req->views, req->user.name, user);
-    mailer_queue(req->api, req, old->main, language_of_request(req).code,
-                 next[0] != '\0' ? "addressChanged" : "addressRemoved",
-                 MAIL_VALUES({"user", user}, {"address", next}));
+    mailer_start_queue(req->api, req, old->main, language_of_request(req).code,
+                       next[0] != '\0' ? "addressChanged" : "addressRemoved",
+                       MAIL_VALUES({"user", user}, {"address", next}));
 }
 
-void email_set(struct api_request *req, const char *address, bool verified)
+bool email_set(struct api_request *req, const char *address, bool verified)
 {
     struct addresses a = {.verified = verified};
     (void)snprintf(a.main, sizeof(a.main), "%s", address);
-    API_STEPS(req, ask_for_confirmation);
-    store(req, &a);
+    start_store(req, &a);
     if (!verified && req->api->mailer != NULL) {
-        email_limit(req, LIMIT_CONFIRMATIONS_TO, address);
+        email_start_limit(req, LIMIT_CONFIRMATIONS_TO, address);
     }
+    return api_await(req, "record") && ask_for_confirmation(req);
 }
 
 /* --- Endpoints --- */
 
-static void reply_addresses(struct api_request *req)
+static bool limit_mails(struct api_request *req, const char *address)
 {
-    api_reply(req, 200, email_json(req));
+    if (address[0] != '\0' && req->api->mailer != NULL) {
+        api_start_limit_rate(req, LIMIT_CONFIRMATIONS, req->user.name, NULL);
+        email_start_limit(req, LIMIT_CONFIRMATIONS_TO, address);
+    }
+    return api_await(req, "limit");
 }
 
-static void change_address(struct api_request *req)
+static bool change_address(struct api_request *req, const char *address)
 {
-    const char *address = api_text(req, "email");
     struct addresses a = addresses_of(req->api, &req->user);
     if (address[0] == '\0') {
         tell_old_address(req, &a, "");
@@ -184,47 +195,42 @@ static void change_address(struct api_request *req)
     } else if (strcmp(a.main, address) != 0) {
         (void)snprintf(a.pending, sizeof(a.pending), "%s", address);
     }
-    store(req, &a);
-}
-
-static void limit_mails(struct api_request *req)
-{
-    const char *address = api_text(req, "email");
-    if (address[0] != '\0' && req->api->mailer != NULL) {
-        api_old_limit_rate(req, LIMIT_CONFIRMATIONS, req->user.name, NULL);
-        email_limit(req, LIMIT_CONFIRMATIONS_TO, address);
-    }
+    return store(req, &a);
 }
 
 static void post_email(struct api_request *req)
 {
-    email_check(req, api_text(req, "email"));
-    API_STEPS(req, limit_mails, change_address, ask_for_confirmation, reply_addresses);
-    proof_require(req, PROOF_PASSWORD);
+    const char *address = api_text(req, "email");
+    email_check(req, address);
+    if (!proof_require(req, PROOF_PASSWORD) || !limit_mails(req, address)) {
+        return;
+    }
+    if (change_address(req, address) && ask_for_confirmation(req)) {
+        api_reply(req, 200, email_json(req));
+    }
 }
 
-static void confirm_address(struct api_request *req)
+static void post_verify(struct api_request *req)
 {
+    const char *code = api_text(req, "code");
+    (void)link_name(code, req->name);
+    if (!session_catch_up(req, req->name)) {
+        return;
+    }
     struct addresses old = {0}, now = {.verified = true};
     if (accounts_user(req->views, req->name, &req->user) == 0) {
         old = addresses_of(req->api, &req->user);
     }
     memcpy(now.main, newest_of(&old), sizeof(now.main));
     if (now.main[0] == '\0' || req->user.sso == SSO_LOCKED ||
-        !link_good(req->api, "verify", now.main, api_text(req, "code"))) {
+        !link_good(req->api, "verify", now.main, code)) {
         api_error(req, 400, "link", "this link has expired or belongs to another address");
         return;
     }
-    api_prepare(req, 200, json_pack("{s:s, s:b}", "user", req->name, "verified", 1));
     tell_old_address(req, &old, now.main);
-    store(req, &now);
-}
-
-static void post_verify(struct api_request *req)
-{
-    (void)link_name(api_text(req, "code"), req->name);
-    API_STEPS(req, confirm_address);
-    session_catch_up(req, req->name);
+    if (store(req, &now)) {
+        api_reply(req, 200, json_pack("{s:s, s:b}", "user", req->name, "verified", 1));
+    }
 }
 
 const struct endpoint api_email[] = {

@@ -12,11 +12,11 @@ bool email_is_address(const char *text);
 /* Answers 400 unless it is an address or "". */
 void email_check(struct api_request *req, const char *address);
 /* Stores the first address of req->user. Unless it is verified, a mail asks for a confirmation. */
-void email_set(struct api_request *req, const char *address, bool verified);
-/* A step: erases the addresses of req->user. */
-void email_erase(struct api_request *req);
+bool email_set(struct api_request *req, const char *address, bool verified);
+/* Erases the addresses of req->user. */
+bool email_erase(struct api_request *req);
 /* Counts a mail to this address, and one of the client. */
-void email_limit(struct api_request *req, enum api_limit limit, const char *address);
+void email_start_limit(struct api_request *req, enum api_limit limit, const char *address);
 /* The members email, verified and confirmed_email. */
 json_t *email_json(struct api_request *req);
 /* The address that gets the user's mails: a new one replaces it only once it is verified. False,

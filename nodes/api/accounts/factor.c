@@ -116,53 +116,57 @@ static bool use_code(struct api_request *req, Weir__PrivateFactor *f)
 }
 
 /* Parallel requests read the factor before either has changed it. */
-static void spend_recovery_code(struct api_request *req)
+static bool spend_recovery_code(struct api_request *req)
 {
     char code[CODE_SIZE], subject[NAME_LEN_MAX + 1 + CODE_SIZE];
     parse_code(req, code);
-    if (strlen(code) == RECOVERY_LEN) {
-        (void)snprintf(subject, sizeof(subject), "%s %s", req->user.name, code);
-        api_old_limit_rate(req, LIMIT_RECOVERY_USES, subject, NULL);
+    if (strlen(code) != RECOVERY_LEN) {
+        return true;
     }
+    (void)snprintf(subject, sizeof(subject), "%s %s", req->user.name, code);
+    return api_limit_rate(req, LIMIT_RECOVERY_USES, subject, NULL);
 }
 
-static void judge_code(struct api_request *req)
+static void refuse_code(struct api_request *req)
 {
-    Weir__PrivateFactor *f = factor_of(req);
-    if (f == NULL) {
-        return;
-    }
-    if (use_code(req, f)) {
-        API_STEPS(req, spend_recovery_code);
-        api_old_put_personal(req, &f->base);
-    } else if (req->endpoint->right == API_ANYONE) {
+    if (req->endpoint->right == API_ANYONE) {
         session_refuse(req, req->user.name, "wrong_code", "this code is wrong or was used");
     } else {
         api_field_error(req, "code", 400, "wrong_code", "this code is wrong or was used");
     }
 }
 
-void factor_require(struct api_request *req)
+bool factor_require(struct api_request *req)
 {
     if (!factor_is_on(req)) {
-        return;
+        return !req->answered;
     }
     if (api_text(req, "code")[0] == '\0') { /* the password is right, so this may be said */
         req->counters = NULL;               /* the log-in is counted when it comes with the code */
         api_error(req, req->endpoint->right == API_ANYONE ? 401 : 400, "code_required",
                   "enter the code of your authenticator app, or a recovery code");
-        return;
+        return false;
     }
-    API_STEPS(req, judge_code);
-    api_old_limit_rate(req, LIMIT_CODES, req->user.name, NULL);
+    if (!api_limit_rate(req, LIMIT_CODES, req->user.name, NULL)) {
+        return false;
+    }
+    Weir__PrivateFactor *f = factor_of(req);
+    if (f == NULL) {
+        return !req->answered;
+    }
+    if (!use_code(req, f)) {
+        refuse_code(req);
+        return false;
+    }
+    return api_put_personal(req, &f->base) && spend_recovery_code(req);
 }
 
-/* Stores the factor with new recovery codes, and prepares the answer that shows them. */
+/* Stores the factor with new recovery codes, and answers with them. */
 static void store_with_recovery(struct api_request *req, const Weir__PrivateFactor *old)
 {
     Weir__PrivateFactor f = *old;
     char hashes[RECOVERY_CODES][SEAL_CODE_SIZE], *list[RECOVERY_CODES];
-    json_t *codes = json_array();
+    json_t *codes = api_own_json(req, json_array());
     for (unsigned i = 0; i < RECOVERY_CODES; i++) {
         uint8_t random[SECRET_BYTES];
         char code[BASE32_SIZE];
@@ -177,8 +181,10 @@ static void store_with_recovery(struct api_request *req, const Weir__PrivateFact
     f.confirmed = true;
     f.recovery = list;
     f.n_recovery = RECOVERY_CODES;
-    api_prepare(req, 201, json_pack("{s:b, s:o}", "enabled", 1, "recovery_codes", codes));
-    api_old_put_personal(req, &f.base);
+    if (api_put_personal(req, &f.base)) {
+        api_reply(req, 201,
+                  json_pack("{s:b, s:o}", "enabled", 1, "recovery_codes", json_incref(codes)));
+    }
 }
 
 /* --- Endpoints --- */
@@ -198,30 +204,32 @@ static json_t *factor_url(const struct api_request *req, const char *secret)
                         issuer);
 }
 
-static void make_factor(struct api_request *req)
+static void post_factor(struct api_request *req)
 {
     uint8_t secret[SECRET_BYTES];
     char text[BASE32_SIZE];
     Weir__PrivateFactor f = WEIR__PRIVATE_FACTOR__INIT;
+    if (!proof_require(req, PROOF_RECENT)) {
+        return;
+    }
     if (factor_is_on(req)) {
         api_error(req, 409, "exists", "remove the present second factor first");
+        return;
     }
     env_random(req->node->env, secret, sizeof(secret));
     base32(secret, text);
-    api_prepare(req, 201, json_pack("{s:s, s:o}", "secret", text, "url", factor_url(req, text)));
     f.secret = api_seal(req, secret, sizeof(secret));
-    api_old_put_personal(req, &f.base);
     sodium_memzero(secret, sizeof(secret));
-}
-
-static void post_factor(struct api_request *req)
-{
-    API_STEPS(req, make_factor);
-    proof_require(req, PROOF_RECENT);
+    if (api_put_personal(req, &f.base)) {
+        api_reply(req, 201, json_pack("{s:s, s:o}", "secret", text, "url", factor_url(req, text)));
+    }
 }
 
 static void confirm_factor(struct api_request *req)
 {
+    if (!api_limit_rate(req, LIMIT_CODES, req->user.name, NULL)) {
+        return;
+    }
     Weir__PrivateFactor *f = factor_of(req);
     if (f != NULL && use_code(req, f)) {
         store_with_recovery(req, f);
@@ -241,17 +249,18 @@ static void post_confirm(struct api_request *req)
     }
     if (f == NULL) {
         api_error(req, 404, "not_found", "create a second factor first");
-    } else if (f->confirmed) {
-        api_prepare(req, 201, json_pack("{s:b}", "enabled", 1));
-        factor_require(req);
-    } else {
-        API_STEPS(req, confirm_factor);
-        api_old_limit_rate(req, LIMIT_CODES, req->user.name, NULL);
+    } else if (!f->confirmed) {
+        confirm_factor(req);
+    } else if (factor_require(req)) {
+        api_reply(req, 201, json_pack("{s:b}", "enabled", 1));
     }
 }
 
-static void renew_recovery(struct api_request *req)
+static void post_recovery(struct api_request *req)
 {
+    if (!proof_require(req, PROOF_PASSWORD)) {
+        return;
+    }
     const Weir__PrivateFactor *f = factor_of(req);
     if (f == NULL || !f->confirmed) {
         api_error(req, 404, "not_found", "create a second factor first");
@@ -260,33 +269,29 @@ static void renew_recovery(struct api_request *req)
     }
 }
 
-static void post_recovery(struct api_request *req)
+static void erase_and_reply(struct api_request *req, int status)
 {
-    API_STEPS(req, renew_recovery);
-    proof_require(req, PROOF_PASSWORD);
-}
-
-static void erase_factor(struct api_request *req)
-{
-    api_prepare(req, req->endpoint->right == API_USER ? 201 : 200,
-                json_pack("{s:b}", "enabled", 0));
-    api_old_clear_personal(req, PRIVATE_BODY(FACTOR));
+    if (api_clear_personal(req, PRIVATE_BODY(FACTOR))) {
+        api_reply(req, status, json_pack("{s:b}", "enabled", 0));
+    }
 }
 
 /* Its code is the fresh proof. */
 static void delete_factor(struct api_request *req)
 {
-    (void)api_require_session(req);
-    (void)api_find_self(req);
-    API_STEPS(req, factor_require, erase_factor);
+    if (api_require_session(req) && api_find_self(req) && factor_require(req)) {
+        erase_and_reply(req, 201);
+    }
 }
 
 static void delete_any_factor(struct api_request *req)
 {
-    if (proof_find_other(req)) {
-        API_STEPS(req, erase_factor);
-        staff_record(req, "remove_factor", req->name, "", "");
-        api_old_catch_up(req, VIEW_PRIVATE, NULL); /* another node may just have stored it */
+    if (!proof_find_other(req)) {
+        return;
+    }
+    staff_start_record(req, "remove_factor", req->name, "", "");
+    if (api_catch_up(req, VIEW_PRIVATE, NULL)) { /* another node may just have stored it */
+        erase_and_reply(req, 200);
     }
 }
 

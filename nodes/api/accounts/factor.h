@@ -7,8 +7,8 @@
 /* True when log-ins need a code. */
 bool factor_is_on(struct api_request *req);
 
-/* A step: demands the member `code` of a user with a factor. It is the app's present code, or a
+/* Demands the member `code` of a user with a factor. It is the app's present code, or a
  * recovery code; each works once. */
-void factor_require(struct api_request *req);
+bool factor_require(struct api_request *req);
 
 #endif

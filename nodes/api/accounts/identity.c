@@ -61,35 +61,28 @@ bool identity_of(struct api *api, const struct account_user *user, char ret[IDEN
 /* --- Writing. The account's record comes first and goes last: so it always says what to erase
  * --- */
 
-static void link_person(struct api_request *req)
-{
-    char identity[IDENTITY_SIZE], name[ACCOUNT_PRIVATE_NAME];
-    Weir__PrivateLink link = WEIR__PRIVATE_LINK__INIT;
-    account_private_name(req->user.name, req->user.credential, name);
-    link.to = name;
-    if (identity_of(req->api, &req->user, identity)) {
-        api_old_submit(req, "provider", VIEW_PRIVATE, identity, &link.base, 0);
-    }
-}
-
-void identity_link(struct api_request *req, const char *identity)
+bool identity_link(struct api_request *req, const char *identity)
 {
     Weir__PrivateLink link = WEIR__PRIVATE_LINK__INIT;
     link.to = message_text(identity);
-    API_STEPS(req, link_person);
-    api_old_put_personal(req, &link.base);
+    if (!api_put_personal(req, &link.base)) {
+        return false;
+    }
+    char stored[IDENTITY_SIZE], name[ACCOUNT_PRIVATE_NAME];
+    if (!identity_of(req->api, &req->user, stored)) {
+        return true;
+    }
+    account_private_name(req->user.name, req->user.credential, name);
+    link.to = name;
+    return api_submit(req, "provider", VIEW_PRIVATE, stored, &link.base, 0);
 }
 
-static void erase_own_link(struct api_request *req)
-{
-    api_old_erase_personal(req, PRIVATE_BODY(LINK));
-}
-
-void identity_erase(struct api_request *req)
+bool identity_erase(struct api_request *req)
 {
     char identity[IDENTITY_SIZE];
-    if (identity_of(req->api, &req->user, identity)) {
-        API_STEPS(req, erase_own_link);
-        api_old_erase_private(req, PRIVATE_BODY(LINK), identity);
+    if (!identity_of(req->api, &req->user, identity)) {
+        return !req->answered;
     }
+    return api_erase_private(req, PRIVATE_BODY(LINK), identity) &&
+           api_erase_personal(req, PRIVATE_BODY(LINK));
 }

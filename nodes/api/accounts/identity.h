@@ -17,8 +17,8 @@ int identity_user(struct api *api, const char *identity, struct account_user *re
 bool identity_of(struct api *api, const struct account_user *user,
                  char ret_identity[IDENTITY_SIZE]);
 /* Links req->user with the person. Each has one partner. */
-void identity_link(struct api_request *req, const char *identity);
-/* A step: erases the link of req->user, if there is one. */
-void identity_erase(struct api_request *req);
+bool identity_link(struct api_request *req, const char *identity);
+/* Erases the link of req->user, if there is one. */
+bool identity_erase(struct api_request *req);
 
 #endif

@@ -48,8 +48,9 @@ static void put_language(struct api_request *req)
         return;
     }
     m.language = language.code;
-    api_prepare(req, 200, json_pack("{s:s}", "language", language.code));
-    api_old_put_personal(req, &m.base);
+    if (api_put_personal(req, &m.base)) {
+        api_reply(req, 200, json_pack("{s:s}", "language", language.code));
+    }
 }
 
 const struct endpoint api_language[] = {

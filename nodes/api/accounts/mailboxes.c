@@ -54,14 +54,14 @@ static bool entry_of(struct api *api, const char *user, char ret_name[PRIVATE_NA
     return true;
 }
 
-void mailbox_set(struct api_request *req, const char *address, bool present)
+void mailbox_start_set(struct api_request *req, const char *address, bool present)
 {
     char name[PRIVATE_NAME_MAX + 1];
     Weir__PrivateMailbox m = WEIR__PRIVATE_MAILBOX__INIT;
     m.present = present;
     name_of(req->api, address, req->user.name, name);
     if (private_at_level(req->views, VIEW_RULES_8)) {
-        api_old_submit(req, "e-mail", VIEW_PRIVATE, name, &m.base, 0);
+        api_start_submit(req, "e-mail", VIEW_PRIVATE, name, &m.base, 0);
     }
 }
 

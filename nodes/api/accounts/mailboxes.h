@@ -8,7 +8,7 @@
 /* "": nobody has this address, or several users share it. */
 void mailbox_user(struct api *api, const char *address, char ret_user[NAME_LEN_MAX + 1]);
 /* Adds or removes the entry of req->user. */
-void mailbox_set(struct api_request *req, const char *address, bool present);
+void mailbox_start_set(struct api_request *req, const char *address, bool present);
 /* The address without blanks around it, in lower case, and without "+tag" if `bare`. */
 void mailbox_normalise(const char *address, bool bare, char *out, size_t size);
 

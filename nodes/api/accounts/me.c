@@ -57,12 +57,6 @@ static void get_me(struct api_request *req)
     }
 }
 
-static void reply_export(struct api_request *req)
-{
-    api_reply_large(req, json_incref(req->state),
-                    "Content-Disposition: attachment; filename=\"weir-account.json\"\r\n");
-}
-
 /* Of req->user, who need not be the one who asks. */
 static void export_user(struct api_request *req)
 {
@@ -72,10 +66,12 @@ static void export_user(struct api_request *req)
         !api_within_budget(req) || !api_begin_slices(req)) {
         return;
     }
-    req->state = api_own_json(req, profile_json(req, role));
-    API_STEPS(req, reply_export);
-    owned_export(req, req->state);
+    json_t *answer = api_own_json(req, profile_json(req, role));
     api_charge(req, began_ns);
+    if (owned_export(req, answer)) {
+        api_reply_large(req, json_incref(answer),
+                        "Content-Disposition: attachment; filename=\"weir-account.json\"\r\n");
+    }
 }
 
 static void get_export(struct api_request *req)
@@ -88,22 +84,17 @@ static void get_export(struct api_request *req)
 /* Log-ins and tokens stay refused: the suspension may have stopped a thief who has one. */
 static void post_export(struct api_request *req)
 {
-    API_STEPS(req, export_user);
-    session_check_credentials(req);
-}
-
-static void export_other(struct api_request *req)
-{
-    if (api_find_user(req, req->name)) {
-        API_STEPS(req, export_user);
-        staff_record(req, "export_user", req->name, "", "");
+    if (session_check_credentials(req)) {
+        export_user(req);
     }
 }
 
 static void get_export_of_other(struct api_request *req)
 {
-    API_STEPS(req, export_other);
-    session_catch_up(req, req->name);
+    if (session_catch_up(req, req->name) && api_find_user(req, req->name) &&
+        staff_record(req, "export_user", req->name, "", "")) {
+        export_user(req);
+    }
 }
 
 /* Appends those of `all` that have this tie. */

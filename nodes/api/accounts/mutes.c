@@ -23,27 +23,22 @@ static int remove_name(void *data, const Weir__PrivateRecord *record)
         }
     }
     if (kept.n_muted < stored->n_muted) {
-        api_old_submit(req, "mute list", VIEW_PRIVATE, record->name, &kept.base, 0);
+        api_start_submit(req, "mute list", VIEW_PRIVATE, record->name, &kept.base, 0);
     }
     free((void *)kept.muted);
     return 0;
 }
 
-static bool search_next(struct api_request *req)
+bool mutes_forget(struct api_request *req)
 {
-    int rc = private_slice(req->views, PRIVATE_BODY(CHATTER), req->state, SLICE_RECORDS,
-                           remove_name, req);
-    return api_check(req, rc, "mute lists") && rc > 0;
-}
-
-static void search(struct api_request *req)
-{
-    api_old_in_slices(req, search, search_next);
-}
-
-void mutes_forget(struct api_request *req)
-{
-    if (api_old_state(req, sizeof(struct private_place)) != NULL) {
-        API_STEPS(req, search);
+    struct private_place place = {0};
+    int rc = 1;
+    while (rc > 0) {
+        rc = private_slice(req->views, PRIVATE_BODY(CHATTER), &place, SLICE_RECORDS, remove_name,
+                           req);
+        if (!api_check(req, rc, "mute lists") || !api_yield(req)) {
+            return false;
+        }
     }
+    return api_await(req, "record");
 }

@@ -5,7 +5,7 @@
 
 #include "nodes/api/request.h"
 
-/* A step: removes req->user from all mute lists. It replaces req->state. */
-void mutes_forget(struct api_request *req);
+/* Removes req->user from all mute lists. */
+bool mutes_forget(struct api_request *req);
 
 #endif

@@ -117,21 +117,17 @@ static void fail(struct api_request *req, const char *problem, const char *reaso
     }
 }
 
-static void store_metadata(struct api_request *req)
+static bool load_metadata(struct api_request *req)
 {
-    const char *problem = provider_take_metadata(req);
-    if (problem != NULL) {
-        fail(req, "provider", problem);
-    }
-}
-
-static void load_metadata(struct api_request *req)
-{
+    struct provider_problem problem;
     if (req->api->oidc == NULL) {
         api_error(req, 404, "not_found", "this site has no OpenID provider");
-    } else if (provider_fetch_metadata(req, req->api->login_provider)) {
-        API_STEPS(req, store_metadata);
+        return false;
     }
+    if (provider_load_metadata(req, req->api->login_provider, &problem) && problem.reason != NULL) {
+        fail(req, "provider", problem.reason);
+    }
+    return !req->answered;
 }
 
 static void add_return(struct bytes *out, const struct api_request *req)
@@ -231,33 +227,36 @@ static bool move_from_relay(struct api_request *req)
 
 static void get_login(struct api_request *req)
 {
-    if (!move_from_relay(req)) {
-        req->counters = logins; /* only a failure ends the log-in here */
-        API_STEPS(req, api_old_await_rules, load_metadata, send_to_provider);
+    if (move_from_relay(req)) {
+        return;
+    }
+    req->counters = logins; /* only a failure ends the log-in here */
+    if (api_await_rules(req) && load_metadata(req)) {
+        send_to_provider(req);
     }
 }
 
 /* --- And back --- */
 
-static void fetch_token(struct api_request *req)
+static bool fetch_tokens(struct api_request *req, const struct visit *v,
+                         struct api_fetched *ret_tokens)
 {
-    const struct visit *v = req->state;
     struct transfer *t =
         provider_token_request(req, req->api->login_provider, "authorization_code");
     if (t == NULL) {
-        return;
+        return false;
     }
     t->changes_nothing = true; /* people can log in to a restored cluster that is on hold */
     transfer_form_add(&t->body, "code", v->code);
     transfer_form_add(&t->body, "code_verifier", v->verifier);
     add_return(&t->body, req);
-    api_old_fetch(req, t);
+    return api_fetch(req, t, ret_tokens);
 }
 
 /* Takes what is still missing. req->name gets the name that the provider suggests. */
-static void take_profile(struct api_request *req, enum sso_source source, const json_t *claims)
+static void take_profile(struct api_request *req, struct visit *v, enum sso_source source,
+                         const json_t *claims)
 {
-    struct visit *v = req->state;
     sso_claims_add(req, &v->claims, source, claims);
     if (req->name[0] == '\0') {
         api_name_parse(provider_text(claims, "preferred_username"), req->name);
@@ -269,120 +268,99 @@ static void take_profile(struct api_request *req, enum sso_source source, const 
     }
 }
 
-/* An answer about another subject must not be used (section 5.3.2). The log-in works without
- * one. */
-static void read_userinfo(struct api_request *req)
+static bool read_claims(struct api_request *req, struct visit *v, const struct api_fetched *tokens)
 {
-    struct visit *v = req->state;
-    v->claims.is_whole =
-        req->remote_status == 200 && strcmp(provider_text(req->remote, "sub"), v->subject) == 0;
-    if (v->claims.is_whole) {
-        take_profile(req, SSO_USERINFO, req->remote);
-    }
-}
-
-/* A provider may give name, address and groups only there (section 5.4). */
-static void fetch_userinfo(struct api_request *req)
-{
-    const struct visit *v = req->state;
-    bool complete = req->name[0] != '\0' && v->person.email[0] != '\0' &&
-                    req->node->config->oidc_roles[0] == '\0';
-    if (!complete && provider_fetch_userinfo(req, req->api->login_provider)) {
-        API_STEPS(req, read_userinfo);
-    }
-}
-
-static void catch_up(struct api_request *req)
-{
-    session_catch_up(req, NULL);
-}
-
-static void read_claims(struct api_request *req)
-{
-    struct visit *v = req->state;
     const struct config *config = req->node->config;
-    const char *token = provider_text(req->remote, "id_token"),
-               *why = provider_text(req->remote, "error");
+    const char *token = provider_text(tokens->json, "id_token"),
+               *why = provider_text(tokens->json, "error");
     struct error err = {0};
     const struct oidc_expected expected = {.issuer = config->oidc_issuer,
                                            .client = config->oidc_client,
                                            .nonce = v->nonce,
                                            .now_s = api_now_ms(req) / 1000};
-    if (req->remote_status != 200 || token[0] == '\0') {
-        fail(req, req->remote_status == 400 ? "expired" : "provider",
+    if (tokens->status != 200 || token[0] == '\0') {
+        fail(req, tokens->status == 400 ? "expired" : "provider",
              why[0] != '\0' ? why : "no ID token");
-        return;
+        return false;
     }
     const json_t *claims = api_own_json(req, oidc_claims(token, &expected, &err));
     if (claims == NULL) {
         fail(req, "provider", err.text);
-        return;
+        return false;
     }
     v->subject = provider_text(claims, "sub");
     identity_make(&req->api->seal, config->oidc_issuer, v->subject, v->person.identity);
     v->person.proof =
-        (struct sso_proof){.refresh_token = provider_text(req->remote, "refresh_token"),
+        (struct sso_proof){.refresh_token = provider_text(tokens->json, "refresh_token"),
                            .session = provider_text(claims, "sid"),
                            .confirmed_ms = api_now_ms(req)};
     v->claims.is_whole = true;
-    take_profile(req, SSO_ID_TOKEN, claims);
+    take_profile(req, v, SSO_ID_TOKEN, claims);
+    return !req->answered;
 }
 
-static void accept_proof(struct api_request *req)
+/* A provider may give name, address and groups only there (section 5.4). The log-in works without
+ * its answer. */
+static bool read_userinfo(struct api_request *req, struct visit *v, const json_t *tokens)
 {
-    const struct visit *v = req->state;
-    grant_accept(req, &v->person.proof);
-}
-
-static void log_in(struct api_request *req)
-{
-    const struct visit *v = req->state;
-    session_start_with(req, 303, NULL, v->person.proof.session);
-}
-
-static void erase_grant(struct api_request *req)
-{
-    api_old_clear_personal(req, PRIVATE_BODY(GRANT));
-}
-
-/* Otherwise a person could move the account to somebody whom the provider keeps, or to nobody. */
-static void require_own_link(struct api_request *req)
-{
-    if (sso_control(req) == SSO_MANAGED) {
-        api_error(req, 403, "sso_only", "%s decides about this account; ask an operator",
-                  req->node->config->oidc_name);
+    struct api_fetched info;
+    bool complete = req->name[0] != '\0' && v->person.email[0] != '\0' &&
+                    req->node->config->oidc_roles[0] == '\0';
+    if (complete || !provider_fetch_userinfo(req, req->api->login_provider, tokens, &info)) {
+        return !req->answered;
     }
+    /* An answer about another subject must not be used (section 5.3.2). */
+    v->claims.is_whole =
+        info.status == 200 && strcmp(provider_text(info.json, "sub"), v->subject) == 0;
+    if (v->claims.is_whole) {
+        take_profile(req, v, SSO_USERINFO, info.json);
+    }
+    return !req->answered;
 }
 
-static void link_account(struct api_request *req)
+/* Sets v->person. */
+static bool identify_person(struct api_request *req, struct visit *v)
 {
-    const struct visit *v = req->state;
-    identity_link(req, v->person.identity);
+    struct api_fetched tokens;
+    if (!load_metadata(req) || !fetch_tokens(req, v, &tokens) || !read_claims(req, v, &tokens) ||
+        !read_userinfo(req, v, tokens.json)) {
+        return false;
+    }
+    v->person.proof.values = sso_claims_values(&v->claims, 0);
+    v->person.proof.sources = sso_claims_sole_sources(&v->claims);
+    return true;
 }
 
-static void show_account(struct api_request *req)
+static bool erase_connection(struct api_request *req)
 {
-    api_redirect(req, "/-/account/security", "");
+    return identity_erase(req) && api_clear_personal(req, PRIVATE_BODY(GRANT));
 }
 
-static void connect_account(struct api_request *req, bool known)
+/* `known`: the person has an account, which is req->user. */
+static bool connect_account(struct api_request *req, const struct visit *v, bool known)
 {
-    const struct visit *v = req->state;
     struct account_identity id;
     if (v->token[0] != '\0' && accounts_by_token(req->views, v->token, &id) != 0) {
         fail(req, "expired", "the log-in that began the connection has ended");
-    } else if (known && strcmp(req->user.name, v->user) != 0) {
-        fail(req, "taken", "the person has another account");
-    } else if (known) {
-        API_STEPS(req, accept_proof, show_account);
-    } else if (accounts_user(req->views, v->user, &req->user) != 0) {
-        fail(req, "unavailable", "the account is gone");
-    } else if (sso_control(req) == SSO_MANAGED) {
-        fail(req, "expired", "the account was connected meanwhile");
-    } else {
-        API_STEPS(req, sso_keep_default, identity_erase, erase_grant, accept_proof, link_account,
-                  show_account);
+        return false;
     }
+    if (known && strcmp(req->user.name, v->user) != 0) {
+        fail(req, "taken", "the person has another account");
+        return false;
+    }
+    if (known) {
+        return grant_accept(req, &v->person.proof);
+    }
+    if (accounts_user(req->views, v->user, &req->user) != 0) {
+        fail(req, "unavailable", "the account is gone");
+        return false;
+    }
+    if (sso_control(req) == SSO_MANAGED) {
+        fail(req, "expired", "the account was connected meanwhile");
+        return false;
+    }
+    return sso_keep_default(req) && erase_connection(req) && grant_accept(req, &v->person.proof) &&
+           identity_link(req, v->person.identity);
 }
 
 static bool make_person_cookie(struct api_request *req, const struct oidc_person *p,
@@ -398,9 +376,8 @@ static bool make_person_cookie(struct api_request *req, const struct oidc_person
 }
 
 /* What the cookie has no room for comes with the next log-in. */
-static void show_signup(struct api_request *req)
+static void show_signup(struct api_request *req, struct visit *v)
 {
-    struct visit *v = req->state;
     struct sso_proof *proof = &v->person.proof;
     char place[128], cookie[COOKIE_LINE_MAX];
     if (!make_person_cookie(req, &v->person, cookie)) {
@@ -415,99 +392,111 @@ static void show_signup(struct api_request *req)
     api_redirect(req, place, cookie);
 }
 
-static void admit_person(struct api_request *req)
+static void admit_person(struct api_request *req, struct visit *v)
 {
-    struct visit *v = req->state;
-    v->person.proof.values = sso_claims_values(&v->claims, 0);
-    v->person.proof.sources = sso_claims_sole_sources(&v->claims);
     int rc = identity_user(req->api, v->person.identity, &req->user);
     if (rc != 0 && rc != WEIR_ENOTFOUND) {
         fail(req, "unavailable", error_name(rc));
     } else if (v->user[0] != '\0') {
-        connect_account(req, rc == 0);
+        if (connect_account(req, v, rc == 0)) {
+            api_redirect(req, "/-/account/security", "");
+        }
     } else if (rc == WEIR_ENOTFOUND) {
-        show_signup(req);
-    } else {
-        API_STEPS(req, accept_proof, log_in);
+        show_signup(req, v);
+    } else if (grant_accept(req, &v->person.proof)) {
+        session_start_with(req, 303, NULL, v->person.proof.session);
     }
+}
+
+/* Takes what the browser brings back. */
+static bool read_visit(struct api_request *req, struct visit *v)
+{
+    const json_t *cookie = read_cookie(req, VISIT_COOKIE);
+    const char *state = api_query(req, "state"), *code = api_query(req, "code"),
+               *why = api_query(req, "error");
+    if (req->api->oidc == NULL) {
+        return api_check(req, WEIR_ENOTFOUND, "provider");
+    }
+    if (cookie == NULL || state == NULL || strcmp(state, provider_text(cookie, "state")) != 0) {
+        fail(req, "expired", "the browser did not begin here, or too long ago");
+        return false;
+    }
+    if (code == NULL || strlen(code) >= sizeof(v->code)) {
+        fail(req, "denied",
+             why != NULL && strcmp(why, "access_denied") == 0 ? why : "it sent no code");
+        return false;
+    }
+    v->nonce = provider_text(cookie, "nonce");
+    v->verifier = provider_text(cookie, "verifier");
+    v->user = provider_text(cookie, "user");
+    v->token = provider_text(cookie, "token");
+    memcpy(v->code, code, strlen(code) + 1);
+    return true;
 }
 
 static void get_return(struct api_request *req)
 {
-    struct visit *v = api_old_state(req, sizeof(*v));
-    const json_t *cookie = read_cookie(req, VISIT_COOKIE);
-    const char *state = api_query(req, "state"), *code = api_query(req, "code"),
-               *why = api_query(req, "error");
+    struct visit *v = api_alloc(req, sizeof(*v));
+    if (v == NULL) {
+        return;
+    }
     req->error_page = "/-/login?problem=unavailable";
     req->counters = logins;
-    if (req->api->oidc == NULL) {
-        (void)api_check(req, WEIR_ENOTFOUND, "provider");
-    } else if (cookie == NULL || state == NULL ||
-               strcmp(state, provider_text(cookie, "state")) != 0) {
-        fail(req, "expired", "the browser did not begin here, or too long ago");
-    } else if (code == NULL || strlen(code) >= sizeof(v->code)) {
-        fail(req, "denied",
-             why != NULL && strcmp(why, "access_denied") == 0 ? why : "it sent no code");
-    } else {
-        v->nonce = provider_text(cookie, "nonce");
-        v->verifier = provider_text(cookie, "verifier");
-        v->user = provider_text(cookie, "user");
-        v->token = provider_text(cookie, "token");
-        memcpy(v->code, code, strlen(code) + 1);
-        API_STEPS(req, load_metadata, fetch_token, read_claims, fetch_userinfo, catch_up,
-                  admit_person);
+    if (read_visit(req, v) && identify_person(req, v) && session_catch_up(req, NULL)) {
+        admit_person(req, v);
     }
+}
+
+/* --- Connections --- */
+
+/* Otherwise a person could move the account to somebody whom the provider keeps, or to nobody. */
+static bool require_own_link(struct api_request *req)
+{
+    if (sso_control(req) == SSO_MANAGED) {
+        api_error(req, 403, "sso_only", "%s decides about this account; ask an operator",
+                  req->node->config->oidc_name);
+    }
+    return !req->answered;
 }
 
 /* A connection is another way to log in. It is no GET: another site could send a user here while
  * logged in to the provider as another person. */
 static void post_connection(struct api_request *req)
 {
-    API_STEPS(req, require_own_link, load_metadata, send_to_provider);
-    proof_require(req, PROOF_RECENT);
-}
-
-static void unlock(struct api_request *req)
-{
-    sso_set_state(req, SSO_CONFIRMED);
+    if (proof_require(req, PROOF_RECENT) && require_own_link(req) && load_metadata(req)) {
+        send_to_provider(req);
+    }
 }
 
 /* Nothing would take away later what the claims have given. */
 static void disconnect(struct api_request *req)
 {
-    api_prepare(req, 200, json_pack("{s:s}", "user", req->user.name));
-    API_STEPS(req, identity_erase, erase_grant, unlock);
     if (api_personal(req, PRIVATE_BODY(LINK)) != NULL) {
-        sso_rights_apply(req, api_own_json(req, json_object()));
+        sso_rights_start_apply(req, api_own_json(req, json_object()));
     }
-}
-
-static void require_password(struct api_request *req)
-{
-    if (password_hash_of(req)[0] == '\0') {
-        api_error(req, 409, "password", "set a password first, so that you can log in");
+    if (api_await(req, "record") && erase_connection(req) && sso_set_state(req, SSO_CONFIRMED)) {
+        api_reply(req, 200, json_pack("{s:s}", "user", req->user.name));
     }
 }
 
 static void delete_connection(struct api_request *req)
 {
-    if (api_require_session(req) && api_find_self(req)) {
-        API_STEPS(req, require_own_link, require_password, disconnect);
+    if (!api_require_session(req) || !api_find_self(req) || !require_own_link(req)) {
+        return;
     }
-}
-
-static void disconnect_other(struct api_request *req)
-{
-    if (proof_find_other(req)) {
-        API_STEPS(req, disconnect);
-        staff_record(req, "disconnect_sso", req->name, "", "");
+    if (password_hash_of(req)[0] == '\0') {
+        api_error(req, 409, "password", "set a password first, so that you can log in");
+        return;
     }
+    disconnect(req);
 }
 
 static void delete_connection_of_other(struct api_request *req)
 {
-    API_STEPS(req, disconnect_other);
-    session_catch_up(req, req->name);
+    if (session_catch_up(req, req->name) && proof_find_other(req) &&
+        staff_record(req, "disconnect_sso", req->name, "", "")) {
+        disconnect(req);
+    }
 }
 
 const struct endpoint api_oidc[] = {

@@ -201,76 +201,72 @@ static json_t *goal_json(struct api_request *req)
 /* --- Erasing --- */
 
 /* Nobody knows the new key. */
-static void lock_channel(struct api_request *req)
+static bool lock_channel(struct api_request *req)
 {
     char key[ACCOUNT_SECRET_MAX];
     struct account_channel ch;
-    if (api_find_channel(req, &ch) && !ch.closed) {
-        channel_replace_key(req, key);
+    if (!api_find_channel(req, &ch)) {
+        return false;
     }
+    return ch.closed || channel_replace_key(req, key);
 }
 
-static void erase_notified(struct api_request *req)
+static bool erase_notified(struct api_request *req)
 {
-    if (api_private(req, PRIVATE_BODY(LIVE), req->name) != NULL) {
-        api_old_erase_private(req, PRIVATE_BODY(LIVE), req->name);
+    if (api_private(req, PRIVATE_BODY(LIVE), req->name) == NULL) {
+        return !req->answered;
     }
-}
-
-static void erase_room(struct api_request *req);
-
-static void erase_rest_of_room(struct api_request *req)
-{
-    if (req->detail != 0) {
-        erase_room(req);
-    }
+    return api_erase_private(req, PRIVATE_BODY(LIVE), req->name);
 }
 
 /* Below its level, gateways only refuse to show the room. */
-static void erase_room(struct api_request *req)
+static bool erase_room(struct api_request *req)
 {
     Weir__ChatErase m = WEIR__CHAT_ERASE__INIT;
     m.by = api_author(req);
-    if (views_support(req->views, VIEW_CHAT, req->name, VIEW_RULES_8)) {
-        API_STEPS(req, erase_rest_of_room);
-        api_old_submit(req, "room", VIEW_CHAT, req->name, &m.base, 0);
+    bool has_more = true;
+    while (has_more && views_support(req->views, VIEW_CHAT, req->name, VIEW_RULES_8)) {
+        if (!api_submit(req, "room", VIEW_CHAT, req->name, &m.base, 0)) {
+            return false;
+        }
+        has_more = req->detail != 0;
     }
+    return true;
 }
 
 /* Below its level, a channel is closed by the deletion of its owner. */
-static void close_channel(struct api_request *req)
+static bool close_channel(struct api_request *req)
 {
     Weir__ChannelClose close = WEIR__CHANNEL_CLOSE__INIT;
     Weir__ChannelUpdate empty = WEIR__CHANNEL_UPDATE__INIT;
     struct account_channel ch;
     close.name = empty.name = req->name;
     bool can_close = views_support(req->views, VIEW_ACCOUNTS, req->name, VIEW_RULES_8);
-    if (api_find_channel(req, &ch)) {
-        api_old_submit(req, "channel", VIEW_ACCOUNTS, req->name,
-                       can_close ? &close.base : &empty.base, 0);
-        api_old_limit_release(req, LIMIT_CHANNELS, ch.owner, req->name);
+    if (!api_find_channel(req, &ch)) {
+        return false;
     }
+    api_start_submit(req, "channel", VIEW_ACCOUNTS, req->name,
+                     can_close ? &close.base : &empty.base, 0);
+    api_start_limit_release(req, LIMIT_CHANNELS, ch.owner, req->name);
+    return api_await(req, "record");
 }
 
-static void end_late_plans(struct api_request *req)
+static bool end_late_plans(struct api_request *req)
 {
-    API_STEPS(req, plans_end_of_channel);
-    api_old_catch_up(req, VIEW_LEDGER, req->name);
-}
-
-static void erase_room_unless_empty(struct api_request *req)
-{
-    int rc = chat_room_needs_erasure(req->views, req->name);
-    if (api_check(req, rc, "room") && rc > 0) {
-        erase_room(req);
-    }
+    return api_catch_up(req, VIEW_LEDGER, req->name) && plans_end_of_channel(req);
 }
 
 /* The room has accepted records until the channel was closed. */
-static void erase_late_chat(struct api_request *req)
+static bool erase_late_chat(struct api_request *req)
 {
-    API_STEPS(req, erase_room_unless_empty);
-    api_old_catch_up(req, VIEW_CHAT, req->name);
+    if (!api_catch_up(req, VIEW_CHAT, req->name)) {
+        return false;
+    }
+    int rc = chat_room_needs_erasure(req->views, req->name);
+    if (!api_check(req, rc, "room")) {
+        return false;
+    }
+    return rc == 0 || erase_room(req);
 }
 
 const struct owned_kind owned_by_channel[] = {

@@ -13,9 +13,8 @@
 #include "views/text.h"
 
 /* When all homes are asked, the first one that has a partition does its work. */
-static bool covers(void *data, enum view_topic topic, uint32_t partition)
+static bool covers(const struct api_request *req, enum view_topic topic, uint32_t partition)
 {
-    const struct api_request *req = data;
     bool is_alone = req->home_step == &home_erase_channel || req->home_step == &home_export_channel;
     uint32_t n_first = views_topic_is_divided(topic) ? views_partitions(req->views, topic) : 1;
     return (is_alone || req->partition < n_first) && api_covers_partition(req, topic, partition);
@@ -36,8 +35,6 @@ static bool is_finalized(const struct api_request *req)
 struct entry_export {
     struct entry_owner owner;
     json_t *answer;
-    enum view_topic topic;
-    uint32_t partition;
     struct key_bytes last;
     unsigned n_visited;
 };
@@ -51,15 +48,16 @@ static bool is_exported(const struct view_table *table, enum owner_kind kind)
     return table->exported_as != NULL && erasure_indexes(table, kind, VIEW_RULES_NEWEST);
 }
 
-/* Gives each table an array. It has the items of the homes that this request has asked. */
-static void add_arrays(struct api_request *req, enum owner_kind kind, json_t *answer)
+/* Gives each table an array. It has the items of the homes' `parts`, which may be NULL. */
+static void add_arrays(struct api_request *req, enum owner_kind kind, const json_t *parts,
+                       json_t *answer)
 {
     const struct view_table *table = NULL;
     for (enum view_topic topic = 0; topic < VIEW_TOPICS; topic++) {
         for (size_t i = 0; (table = schema_table(topic, i)) != NULL; i++) {
             const char *field = table->exported_as;
             if (is_exported(table, kind) && json_object_get(answer, field) == NULL &&
-                json_object_set_new(answer, field, api_old_joined(req, field)) != 0) {
+                json_object_set_new(answer, field, api_joined(parts, field)) != 0) {
                 (void)api_check(req, WEIR_ENOMEM, field);
             }
         }
@@ -109,10 +107,11 @@ static int add_entry(void *data, const struct indexed_entry *entry)
 }
 
 /* 1: the partition has more. */
-static int export_slice(struct views *views, struct entry_export *x)
+static int export_slice(struct views *views, enum view_topic topic, uint32_t partition,
+                        struct entry_export *x)
 {
     struct fold_txn *txn = NULL;
-    int rc = views_read_begin(views, x->topic, x->partition, &txn);
+    int rc = views_read_begin(views, topic, partition, &txn);
     if (rc == 0) {
         rc = erasure_index_scan(txn, x->owner, &x->last, add_entry, x);
         views_read_end(txn);
@@ -120,24 +119,18 @@ static int export_slice(struct views *views, struct entry_export *x)
     return rc;
 }
 
-static bool export_next(struct api_request *req)
+static bool export_partition(struct api_request *req, enum view_topic topic, uint32_t partition,
+                             struct entry_export *x)
 {
-    struct entry_export *x = req->state;
-    if (x->partition >= views_partitions(req->views, x->topic)) {
-        x->partition = 0;
-        return ++x->topic < VIEW_TOPICS;
+    int rc = 1;
+    x->last.len = 0;
+    while (rc > 0 && covers(req, topic, partition)) {
+        rc = export_slice(req->views, topic, partition, x);
+        if (!api_check(req, rc, "export") || !api_yield(req)) {
+            return false;
+        }
     }
-    int rc = covers(req, x->topic, x->partition) ? export_slice(req->views, x) : 0;
-    if (rc == 0) {
-        x->partition++;
-        x->last.len = 0;
-    }
-    return api_check(req, rc, "export");
-}
-
-static void export_slices(struct api_request *req)
-{
-    api_old_in_slices(req, export_slices, export_next);
+    return true;
 }
 
 static void mark_incomplete(struct api_request *req, json_t *answer)
@@ -156,14 +149,17 @@ void owned_take_incomplete(struct api_request *req, json_t *part, json_t *answer
 
 static void export_entries(struct api_request *req, enum owner_kind kind)
 {
-    struct entry_export *x = api_old_state(req, sizeof(*x));
-    if (x != NULL) {
-        *x = (struct entry_export){.owner = owner_of(req, kind), .answer = req->prepared};
-        API_STEPS(req, export_slices);
-        add_arrays(req, kind, x->answer);
-    }
+    struct entry_export x = {.owner = owner_of(req, kind), .answer = req->prepared};
+    add_arrays(req, kind, NULL, x.answer);
     if (is_finalized(req) && !erasure_is_indexed(req->views)) {
-        mark_incomplete(req, req->prepared);
+        mark_incomplete(req, x.answer);
+    }
+    for (enum view_topic topic = 0; topic < VIEW_TOPICS; topic++) {
+        for (uint32_t i = 0; i < views_partitions(req->views, topic); i++) {
+            if (!export_partition(req, topic, i, &x)) {
+                return;
+            }
+        }
     }
 }
 
@@ -177,81 +173,108 @@ void owned_export_channel_entries(struct api_request *req)
     export_entries(req, OWNER_CHANNEL);
 }
 
-void owned_join_entries(struct api_request *req, json_t *answer)
+void owned_join_entries(struct api_request *req, const json_t *parts, json_t *answer)
 {
-    add_arrays(req, OWNER_USER, answer);
+    add_arrays(req, OWNER_USER, parts, answer);
     if (!is_finalized(req)) {
         mark_incomplete(req, answer);
     }
-    for (size_t i = 0; i < json_array_size(req->remote); i++) {
-        owned_take_incomplete(req, json_array_get(req->remote, i), answer);
+    for (size_t i = 0; i < json_array_size(parts); i++) {
+        owned_take_incomplete(req, json_array_get(parts, i), answer);
     }
 }
 
 /* --- Erasing, at a home --- */
 
-static void erase_next(struct api_request *req);
+struct erasing {
+    struct erasure_step step;
+    struct api_request *req;
+    int status;
+};
 
-static void on_erased(void *data, int status)
+static bool erasing_covers(void *erasing, enum view_topic topic, uint32_t partition)
 {
-    struct api_request *req = data;
-    const struct erasure_step *step = req->state;
-    req->may_have_stored |= status == 0 || status == WEIR_EUNKNOWN;
-    if (status == 0) {
-        home_note_change(req->node, step->topic);
-        API_STEPS(req, erase_next);
-    } else if (status != WEIR_EEXISTS) {
-        (void)api_check(req, status, "erasure");
-    }
-    api_resume(req);
+    const struct erasing *e = erasing;
+    return covers(e->req, topic, partition);
 }
 
-static void erase_next(struct api_request *req)
+static void on_erased(void *erasing, int status)
 {
+    struct erasing *e = erasing;
+    e->status = status;
+    api_resume(e->req);
+}
+
+/* Writes at most one record. False: nothing is left, or the request is answered. */
+static bool erase_next(struct erasing *e)
+{
+    struct api_request *req = e->req;
     if (!api_wait(req)) {
-        return;
+        return false;
     }
-    int rc = erasure_step_start(req->state);
-    if (rc == WEIR_ENOTFOUND) {
-        api_resume(req);
-    } else if (rc != 0) {
-        on_erased(req, rc);
+    int rc = erasure_step_start(&e->step);
+    if (rc != 0) {
+        on_erased(e, rc);
     }
+    api_await(req, "erasure");
+    req->may_have_stored |= e->status == 0 || e->status == WEIR_EUNKNOWN;
+    if (e->status == 0) {
+        home_note_change(req->node, e->step.topic);
+        return true;
+    }
+    if (rc != WEIR_ENOTFOUND && e->status != WEIR_EEXISTS) {
+        (void)api_check(req, e->status, "erasure");
+    }
+    return false;
 }
 
-static void erase_entries(struct api_request *req, enum owner_kind kind)
+static bool erase_entries(struct api_request *req, enum owner_kind kind)
 {
-    struct erasure_step *step = api_old_state(req, sizeof(*step));
-    if (step == NULL) {
-        return;
+    struct erasing *e = api_alloc(req, sizeof(*e));
+    if (e == NULL) {
+        return false;
     }
-    *step = (struct erasure_step){.views = req->views,
-                                  .kind = kind,
-                                  .with_messages = kind == OWNER_USER,
-                                  .data = req,
-                                  .covers = covers,
-                                  .done = on_erased};
-    text_copy(step->name, sizeof(step->name), owner_of(req, kind).name);
-    API_STEPS(req, erase_next);
-    if (covers(req, VIEW_ACCOUNTS, 0)) {
-        api_old_catch_up(req, VIEW_ACCOUNTS, NULL);
+    e->req = req;
+    e->step = (struct erasure_step){.views = req->views,
+                                    .kind = kind,
+                                    .with_messages = kind == OWNER_USER,
+                                    .data = e,
+                                    .covers = erasing_covers,
+                                    .done = on_erased};
+    text_copy(e->step.name, sizeof(e->step.name), owner_of(req, kind).name);
+    if (covers(req, VIEW_ACCOUNTS, 0) && !api_catch_up(req, VIEW_ACCOUNTS, NULL)) {
+        return false;
     }
+    while (erase_next(e)) {}
+    return !req->answered;
 }
 
-void owned_erase_user_entries(struct api_request *req)
+bool owned_erase_channel_entries(struct api_request *req)
 {
-    if (!api_old_ask_partitions(req, &home_erase_messages)) {
-        erase_entries(req, OWNER_USER);
-    }
+    return erase_entries(req, OWNER_CHANNEL);
 }
 
-void owned_erase_channel_entries(struct api_request *req)
+/* Runs the step in all partitions, or here if this request is at a home. */
+static bool run_in_partitions(struct api_request *req, const struct api_home_step *step)
 {
-    erase_entries(req, OWNER_CHANNEL);
+    if (api_is_at_home(req)) {
+        return api_run(req, step->run);
+    }
+    return api_ask_partitions(req, step) != NULL;
+}
+
+static void erase_user_at_home(struct api_request *req)
+{
+    (void)erase_entries(req, OWNER_USER);
+}
+
+bool owned_erase_user_entries(struct api_request *req)
+{
+    return run_in_partitions(req, &home_erase_messages);
 }
 
 const struct api_home_step home_erase_messages = {.name = "erase_messages",
-                                                  .run = owned_erase_user_entries,
+                                                  .run = erase_user_at_home,
                                                   .freshness = FRESH_PARTITION,
                                                   .is_slow = true};
 
@@ -266,51 +289,47 @@ static bool require_complete_index(struct api_request *req)
     return !req->answered;
 }
 
-void owned_clear_channel(struct api_request *req)
+static void clear_channel_at_home(struct api_request *req)
 {
-    if (req->home_step == NULL && !is_finalized(req)) {
-        return;
+    if (require_complete_index(req)) {
+        (void)erase_entries(req, OWNER_CHANNEL);
     }
-    if (!api_old_ask_partitions(req, &home_clear_channel) && require_complete_index(req)) {
-        erase_entries(req, OWNER_CHANNEL);
+}
+
+bool owned_clear_channel(struct api_request *req)
+{
+    if (!api_is_at_home(req) && !is_finalized(req)) {
+        return !req->answered;
     }
+    return run_in_partitions(req, &home_clear_channel);
 }
 
 const struct api_home_step home_clear_channel = {.name = "clear_channel",
-                                                 .run = owned_clear_channel,
+                                                 .run = clear_channel_at_home,
                                                  .freshness = FRESH_PARTITION,
                                                  .is_slow = true};
 
-static bool search_next_room(struct api_request *req)
+static bool refuse_points_in(struct api_request *req, uint32_t partition)
 {
-    struct user_index_place *place = req->state;
-    int rc = 0;
-    if (covers(req, VIEW_CHAT, place->partition)) {
-        rc = chat_search_points(req->views, place->partition, req->user.name, place->channel);
+    char room[NAME_LEN_MAX + 1] = "";
+    int rc = 1;
+    while (rc > 0 && covers(req, VIEW_CHAT, partition)) {
+        rc = chat_search_points(req->views, partition, req->user.name, room);
+        if (rc == WEIR_EEXISTS) {
+            api_error(req, 409, "exists",
+                      "the deleted user %s has channel points or a vote in %s; the name can be "
+                      "reused " FINALIZE_HINT,
+                      req->user.name, room);
+        }
+        if (!api_check(req, rc, "points") || !api_yield(req)) {
+            return false;
+        }
     }
-    if (rc == WEIR_EEXISTS) {
-        api_error(req, 409, "exists",
-                  "the deleted user %s has channel points or a vote in %s; the name can be "
-                  "reused " FINALIZE_HINT,
-                  req->user.name, place->channel);
-    } else if (rc == 0) {
-        *place = (struct user_index_place){.partition = place->partition + 1};
-    }
-    return api_check(req, rc, "points") &&
-           place->partition < views_partitions(req->views, VIEW_CHAT);
+    return true;
 }
 
-/* Older rules can't erase entries. Only points and votes would matter to a new owner. */
-static void refuse_points(struct api_request *req)
+static void require_index_at_home(struct api_request *req)
 {
-    api_old_in_slices(req, refuse_points, search_next_room);
-}
-
-void owned_require_index(struct api_request *req)
-{
-    if (api_old_ask_partitions(req, &home_message_index)) {
-        return;
-    }
     if (!views_migrated(req->views, VIEW_CHAT, CHAT_ERASURE_RULES)) {
         api_error(req, 503, "unavailable",
                   "the upgrade of the chat is not complete; try again when all nodes are upgraded");
@@ -321,12 +340,22 @@ void owned_require_index(struct api_request *req)
     }
     if (is_finalized(req)) {
         (void)require_complete_index(req);
-    } else if (api_old_state(req, sizeof(struct user_index_place)) != NULL) {
-        API_STEPS(req, refuse_points);
+        return;
+    }
+    /* Older rules can't erase entries. Only points and votes would matter to a new owner. */
+    for (uint32_t i = 0; i < views_partitions(req->views, VIEW_CHAT); i++) {
+        if (!refuse_points_in(req, i)) {
+            return;
+        }
     }
 }
 
+bool owned_require_index(struct api_request *req)
+{
+    return run_in_partitions(req, &home_message_index);
+}
+
 const struct api_home_step home_message_index = {.name = "message_index",
-                                                 .run = owned_require_index,
+                                                 .run = require_index_at_home,
                                                  .freshness = FRESH_PARTITION,
                                                  .is_slow = true};

@@ -159,10 +159,16 @@ static json_t *devices_json(struct api_request *req)
 
 /* --- Erasing --- */
 
-static void erase_secrets(struct api_request *req)
+static bool erase_clips(struct api_request *req)
 {
-    api_old_clear_personal(req, PRIVATE_BODY(FACTOR));
-    api_old_clear_personal(req, PRIVATE_BODY(PASSWORD));
+    return api_run(req, user_erase_clips);
+}
+
+static bool erase_secrets(struct api_request *req)
+{
+    api_start_clear_personal(req, PRIVATE_BODY(FACTOR));
+    api_start_clear_personal(req, PRIVATE_BODY(PASSWORD));
+    return api_await(req, "record");
 }
 
 static int end_role(void *data, const char *channel)
@@ -172,22 +178,23 @@ static int end_role(void *data, const char *channel)
     m.channel = message_text(channel);
     m.user = req->user.name;
     m.by = api_author(req);
-    api_old_submit(req, "role", VIEW_ACCOUNTS, account_role_key(channel), &m.base, 0);
+    api_start_submit(req, "role", VIEW_ACCOUNTS, account_role_key(channel), &m.base, 0);
     return 0;
 }
 
-static void end_roles(struct api_request *req)
+static bool end_roles(struct api_request *req)
 {
     (void)api_check(req, accounts_roles_of(req->views, req->user.name, end_role, req), "roles");
     (void)end_role(req, "");
+    return api_await(req, "record");
 }
 
-static void delete_user(struct api_request *req)
+static bool delete_user(struct api_request *req)
 {
     Weir__UserDelete m = WEIR__USER_DELETE__INIT;
     m.user = req->user.name;
     m.by = api_author(req);
-    api_old_submit(req, "account", VIEW_ACCOUNTS, m.user, &m.base, ACCEPT(NOT_FOUND));
+    return api_submit(req, "account", VIEW_ACCOUNTS, m.user, &m.base, ACCEPT(NOT_FOUND));
 }
 
 const struct owned_kind owned_by_user[] = {
@@ -195,7 +202,7 @@ const struct owned_kind owned_by_user[] = {
      .is_in_channels = true, .export_slice = export_subscriptions},
     {"payments", .export_slice = payments_export, .is_in_channels = true},
     {"payout", .export = payee_json, .personal = PRIVATE_BODY(PAYEE)},
-    {"clips", .export_slice = export_clips, .erase = user_erase_clips, .is_in_channels = true},
+    {"clips", .export_slice = export_clips, .erase = erase_clips, .is_in_channels = true},
     {"reports", .export_slice = reports_export, .erase = reports_forget},
     {"bans", .export_slice = export_bans, .is_in_channels = true},
     {"chat_rooms", .export_slice = export_rooms, .is_in_channels = true},
@@ -209,7 +216,7 @@ const struct owned_kind owned_by_user[] = {
     {"notifications", .export = notifications_json, .erase = notify_erase},
     {"language", .personal = PRIVATE_BODY(LOCALE)},
     /* The next rows erase what the user needs to log in, so nobody could repeat a deletion. */
-    {"deletion", .erase = owned_ensure_end},
+    {"deletion", .ensures_end = true},
     {"provider", .erase = identity_erase},
     {"sso", .export = grant_json, .personal = PRIVATE_BODY(GRANT)},
     {"email", .erase = email_erase},
@@ -221,7 +228,5 @@ const struct owned_kind owned_by_user[] = {
     /* Those that were paid during the deletion */
     {"late_subscriptions", .erase = plans_end_of_user},
     {"follows", .fetch = follows_fetch, .erase = follows_erase},
-    /* Those that were created or received during the deletion */
-    {"late_channels", .erase = owned_close_channels},
     {0},
 };

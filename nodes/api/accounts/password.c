@@ -57,115 +57,106 @@ bool password_is_in_use(struct api_request *req)
 
 struct hashing {
     struct hasher_job job;
-    const char *refusal;
-    /* New hashes are of the composed form. Older ones are of the text as it was sent. */
-    const char *forms[FORMS];
-    unsigned n_forms;
+    int status;
 };
-
-/* NULL: it was answered. */
-static struct hashing *hashing_begin(struct api_request *req)
-{
-    struct hashing *h = api_alloc(req, sizeof(*h));
-    if (h == NULL || !api_wait(req)) {
-        return NULL;
-    }
-    h->job.data = req;
-    return h;
-}
-
-static void on_verified(struct hasher_job *job, int status)
-{
-    struct api_request *req = job->data;
-    struct hashing *h = container_of(job, struct hashing, job);
-    if (status == WEIR_EAUTH && h->n_forms > 0) {
-        (void)snprintf(job->password, sizeof(job->password), "%s", h->forms[--h->n_forms]);
-        status =
-            req->api->stopping ? WEIR_ECLOSED : hasher_verify(req->api->hasher, job, on_verified);
-        if (status == 0) {
-            return;
-        }
-    }
-    if (status == WEIR_EAUTH) {
-        session_refuse(req, req->user.name, "unauthorized", h->refusal);
-    } else {
-        (void)api_check(req, status, "password");
-    }
-    api_resume(req);
-}
-
-/* A longer text is no password, even if it begins with one. */
-static void add_form(struct hashing *h, const char *form)
-{
-    if (strlen(form) < sizeof(h->job.password)) {
-        h->forms[h->n_forms++] = form;
-    }
-}
-
-void password_verify(struct api_request *req, const char *hash, const char *password,
-                     const char *refusal)
-{
-    const char *composed = in_form(req, password, true), *separate = in_form(req, password, false);
-    struct hashing *h = hashing_begin(req);
-    if (h == NULL) {
-        return;
-    }
-    h->refusal = refusal;
-    (void)snprintf(h->job.hash, sizeof(h->job.hash), "%s", hash);
-    if (strcmp(separate, composed) != 0) {
-        add_form(h, separate);
-    }
-    if (strcmp(password, composed) != 0 && strcmp(password, separate) != 0) {
-        add_form(h, password);
-    }
-    add_form(h, composed);
-    on_verified(&h->job, WEIR_EAUTH);
-}
 
 static void on_hashed(struct hasher_job *job, int status)
 {
-    struct api_request *req = job->data;
-    Weir__PrivatePassword m = WEIR__PRIVATE_PASSWORD__INIT;
-    m.hash = job->hash;
-    if (api_check(req, status, "password")) {
-        api_old_put_personal(req, &m.base);
-    }
-    api_resume(req);
+    container_of(job, struct hashing, job)->status = status;
+    api_resume(job->data);
 }
 
-void password_store(struct api_request *req, const char *password)
+/* Waits for hasher_make or hasher_verify, and sets h->status. */
+static bool run_hasher(struct api_request *req, struct hashing *h, const char *password,
+                       int (*start)(struct hasher *hasher, struct hasher_job *job, hasher_cb cb))
+{
+    h->job.data = req;
+    (void)snprintf(h->job.password, sizeof(h->job.password), "%s", password);
+    if (api_wait(req)) {
+        int rc = start(req->api->hasher, &h->job, on_hashed);
+        if (rc != 0) {
+            on_hashed(&h->job, rc);
+        }
+    }
+    return api_await(req, "hasher");
+}
+
+/* New hashes are of the composed form. Older ones are of the text as it was sent. Returns the
+ * number of different forms, in the order in which they are tried. */
+static unsigned list_forms(struct api_request *req, const char *password,
+                           const char *ret_forms[FORMS])
+{
+    const char *composed = in_form(req, password, true), *separate = in_form(req, password, false);
+    unsigned n = 0;
+    ret_forms[n++] = composed;
+    if (strcmp(password, composed) != 0 && strcmp(password, separate) != 0) {
+        ret_forms[n++] = password;
+    }
+    if (strcmp(separate, composed) != 0) {
+        ret_forms[n++] = separate;
+    }
+    return n;
+}
+
+bool password_verify(struct api_request *req, const char *hash, const char *password,
+                     const char *refusal)
+{
+    const char *forms[FORMS];
+    const unsigned n_forms = list_forms(req, password, forms);
+    struct hashing *h = api_alloc(req, sizeof(*h));
+    if (h == NULL || req->answered) {
+        return false;
+    }
+    (void)snprintf(h->job.hash, sizeof(h->job.hash), "%s", hash);
+    for (unsigned i = 0; i < n_forms; i++) {
+        if (strlen(forms[i]) >= sizeof(h->job.password)) {
+            continue; /* it is no password, even if it begins with one */
+        }
+        if (!run_hasher(req, h, forms[i], hasher_verify)) {
+            return false;
+        }
+        if (h->status != WEIR_EAUTH) {
+            return api_check(req, h->status, "password");
+        }
+    }
+    session_refuse(req, req->user.name, "unauthorized", refusal);
+    return false;
+}
+
+bool password_store(struct api_request *req, const char *password)
 {
     const char *composed = in_form(req, password, true);
-    struct hashing *h = hashing_begin(req);
-    if (h == NULL) {
-        return;
+    struct hashing *h = api_alloc(req, sizeof(*h));
+    if (h == NULL || !run_hasher(req, h, composed, hasher_make) ||
+        !api_check(req, h->status, "password")) {
+        return false;
     }
-    (void)snprintf(h->job.password, sizeof(h->job.password), "%s", composed);
-    int rc = hasher_make(req->api->hasher, &h->job, on_hashed);
-    if (rc != 0) {
-        on_hashed(&h->job, rc);
-    }
+    Weir__PrivatePassword m = WEIR__PRIVATE_PASSWORD__INIT;
+    m.hash = h->job.hash;
+    return api_put_personal(req, &m.base);
 }
 
 /* --- Proofs --- */
 
-static void prove(struct api_request *req, enum proof proof, const char *password)
+static bool prove(struct api_request *req, enum proof proof, const char *password)
 {
     (void)api_require_session(req);
     const char *hash = api_find_self(req) && password_is_in_use(req) ? password_hash_of(req) : "";
     bool is_recent = api_now_ms(req) - req->who.since_ms < RECENT_MS;
     if (hash[0] != '\0' && password[0] != '\0') {
-        password_verify(req, hash, password, "the present password is wrong");
-    } else if (hash[0] != '\0' && (proof == PROOF_PASSWORD || !is_recent)) {
+        return password_verify(req, hash, password, "the present password is wrong");
+    }
+    if (hash[0] != '\0' && (proof == PROOF_PASSWORD || !is_recent)) {
         api_error(req, 401, "password_required", "enter your present password");
     } else if (!is_recent) {
         api_error(req, 401, "log_in_again", "log in again, then repeat this within five minutes");
     }
+    return !req->answered;
 }
 
-void proof_require(struct api_request *req, enum proof proof)
+bool proof_require(struct api_request *req, enum proof proof)
 {
-    prove(req, proof, api_text(req, "password"));
+    return prove(req, proof, api_text(req, "password"));
 }
 
 bool proof_find_other(struct api_request *req)
@@ -179,56 +170,35 @@ bool proof_find_other(struct api_request *req)
 
 /* --- Changes --- */
 
-struct change {
-    bool ends_tokens;
-};
-
-static void start_new_session(struct api_request *req)
+/* Stores the member `password`, and ends all sessions. Others may know the old password, or have
+ * the cookie or a pass of this very log-in. */
+static bool replace_password(struct api_request *req)
 {
-    session_start(req, 200);
-}
-
-/* Others may know the old password, or have the cookie or a pass of this very log-in. */
-static void end_sessions(struct api_request *req)
-{
-    const struct change *change = req->state;
-    if (req->endpoint->right == API_USER) {
-        API_STEPS(req, start_new_session);
-    }
-    api_prepare(req, 200, json_pack("{s:s}", "user", req->user.name));
-    sessions_end(req, req->user.name, change->ends_tokens);
-}
-
-static void replace_password(struct api_request *req)
-{
-    struct change *change = api_old_state(req, sizeof(*change));
-    if (change == NULL || !sso_require_password_use(req)) {
-        return;
+    if (!sso_require_password_use(req)) {
+        return false;
     }
     /* A link for a first password is no sign of a stolen account. */
     bool is_reset = req->endpoint->right == API_ANYONE && password_hash_of(req)[0] != '\0';
-    change->ends_tokens = api_flag(req, "end_tokens", is_reset);
+    bool ends_tokens = api_flag(req, "end_tokens", is_reset);
     uint32_t level = api_flag(req, "end_tokens", false) ? VIEW_RULES_8 : VIEW_RULES_3;
-    if (api_require_rules(req, VIEW_ACCOUNTS, req->user.name, level)) {
-        API_STEPS(req, end_sessions);
-        password_store(req, api_text(req, "password"));
-    }
+    return api_require_rules(req, VIEW_ACCOUNTS, req->user.name, level) &&
+           password_store(req, api_text(req, "password")) &&
+           sessions_end(req, req->user.name, ends_tokens);
+}
+
+static void reply_user(struct api_request *req)
+{
+    api_reply(req, 200, json_pack("{s:s}", "user", req->user.name));
 }
 
 static void post_own(struct api_request *req)
 {
     password_check(req);
-    if (api_require_session(req) && api_find_self(req)) {
-        (void)sso_require_password_use(req);
+    if (!api_require_session(req) || !api_find_self(req) || !sso_require_password_use(req)) {
+        return;
     }
-    API_STEPS(req, replace_password);
-    prove(req, PROOF_PASSWORD, api_text(req, "old"));
-}
-
-static void find_named_user(struct api_request *req)
-{
-    if (proof_find_other(req) && sso_require_password_use(req)) {
-        staff_record(req, "set_password", req->name, "", "");
+    if (prove(req, PROOF_PASSWORD, api_text(req, "old")) && replace_password(req)) {
+        session_start(req, 200);
     }
 }
 
@@ -236,8 +206,13 @@ static void post_any(struct api_request *req)
 {
     password_check(req);
     (void)api_flag(req, "end_tokens", false);
-    API_STEPS(req, find_named_user, replace_password);
-    session_catch_up(req, req->name);
+    if (!session_catch_up(req, req->name) || !proof_find_other(req) ||
+        !sso_require_password_use(req)) {
+        return;
+    }
+    if (staff_record(req, "set_password", req->name, "", "") && replace_password(req)) {
+        reply_user(req);
+    }
 }
 
 /* --- With a link --- */
@@ -267,19 +242,20 @@ static bool require_link_use(struct api_request *req)
     return !req->answered;
 }
 
-static void check_link(struct api_request *req)
+/* Sets req->user. */
+static bool check_link(struct api_request *req, const char *code)
 {
     int rc = accounts_user(req->views, req->name, &req->user);
     if (rc != WEIR_ENOTFOUND && !api_check(req, rc, "user")) {
-        return;
+        return false;
     }
     char state[LINK_STATE_MAX];
     link_state(req, state);
-    if (rc != 0 || !link_good(req->api, "reset", state, api_text(req, "code"))) {
+    if (rc != 0 || !link_good(req->api, "reset", state, code)) {
         api_error(req, 400, "link", "this link has expired or was used; ask for a new one");
-        return;
+        return false;
     }
-    (void)require_link_use(req);
+    return require_link_use(req);
 }
 
 static void post_confirm(struct api_request *req)
@@ -288,9 +264,11 @@ static void post_confirm(struct api_request *req)
     password_check(req);
     if (!link_name(code, req->name)) {
         api_error(req, 400, "link", "this is no link of this site");
+        return;
     }
-    API_STEPS(req, check_link, replace_password);
-    session_catch_up(req, req->name);
+    if (session_catch_up(req, req->name) && check_link(req, code) && replace_password(req)) {
+        reply_user(req);
+    }
 }
 
 /* Nobody's mailbox is filled: one mail a minute and node. Names share places, so that the table
@@ -308,52 +286,60 @@ static bool may_mail(struct api *api, const char *name)
     return true;
 }
 
-static void mail_link(struct api_request *req)
+static void mail_link(struct api_request *req, const char *address)
 {
     char link[LINK_URL_MAX], user[SHOWN_NAME_LABEL_SIZE];
-    if (req->over_limit) {
-        return;
-    }
     make_link(req, link);
     shown_name_label_of(req->views, req->name, user);
-    mailer_queue(req->api, NULL, req->state, language_of_request(req).code, "reset",
-                 MAIL_VALUES({"user", user}, {"link", link}));
+    mailer_start_queue(req->api, NULL, address, language_of_request(req).code, "reset",
+                       MAIL_VALUES({"user", user}, {"link", link}));
+}
+
+/* Sets req->user. False: the account req->name gets no link. */
+static bool find_address(struct api_request *req, char ret_address[EMAIL_MAX + 1])
+{
+    return accounts_user(req->views, req->name, &req->user) == 0 &&
+           email_verified(req->api, &req->user, ret_address) && sso_control(req) == SSO_INDEPENDENT;
 }
 
 /* The answer and its time are always the same: they tell nobody who has an account. */
-static void find_address(struct api_request *req)
-{
-    char *address = api_old_state(req, EMAIL_MAX + 1);
-    req->tolerant = true;
-    api_prepare(req, 202,
-                json_pack("{s:s}", "message",
-                          "if this account has a confirmed address, a mail is on its way"));
-    api_old_sleep(req, RESET_ANSWER_US);
-    if (address != NULL && accounts_user(req->views, req->name, &req->user) == 0 &&
-        email_verified(req->api, &req->user, address) && sso_control(req) == SSO_INDEPENDENT &&
-        may_mail(req->api, req->name)) {
-        API_STEPS(req, mail_link);
-        email_limit(req, LIMIT_RESETS_TO, address);
-    }
-}
-
 static void post_reset(struct api_request *req)
 {
+    char address[EMAIL_MAX + 1];
     if (req->api->mailer == NULL) {
         api_error(req, 409, "no_mail", "this site sends no mails; ask its operator for a link");
+        return;
     }
-    API_STEPS(req, find_address);
-    session_find_account(req);
+    if (!session_find_account(req)) {
+        return;
+    }
+    req->tolerant = true;
+    api_start_sleep(req, RESET_ANSWER_US);
+    const bool mails = find_address(req, address) && may_mail(req->api, req->name);
+    if (mails) {
+        email_start_limit(req, LIMIT_RESETS_TO, address);
+    }
+    if (!api_await(req, "time")) {
+        return;
+    }
+    if (mails && !req->over_limit) {
+        mail_link(req, address);
+    }
+    api_reply(req, 202,
+              json_pack("{s:s}", "message",
+                        "if this account has a confirmed address, a mail is on its way"));
 }
 
 /* Without a mail server the operator passes the link on. */
 static void post_link(struct api_request *req)
 {
     char link[LINK_URL_MAX];
-    if (proof_find_other(req) && require_link_use(req)) {
-        make_link(req, link);
-        api_prepare(req, 201, json_pack("{s:s, s:s}", "user", req->name, "link", link));
-        staff_record(req, "reset_link", req->name, "", "");
+    if (!proof_find_other(req) || !require_link_use(req)) {
+        return;
+    }
+    make_link(req, link);
+    if (staff_record(req, "reset_link", req->name, "", "")) {
+        api_reply(req, 201, json_pack("{s:s, s:s}", "user", req->name, "link", link));
     }
 }
 

@@ -14,7 +14,7 @@ const char *password_hash_of(struct api_request *req);
 /* False also for a stored one that does not count, because the SSO provider manages the account. */
 bool password_is_in_use(struct api_request *req);
 /* A wrong password is refused with this text (session_refuse). No password fits the hash "". */
-void password_verify(struct api_request *req, const char *hash, const char *password,
+bool password_verify(struct api_request *req, const char *hash, const char *password,
                      const char *refusal);
 enum proof {
     PROOF_RECENT,   /* the password, or a log-in in the last minutes */
@@ -22,10 +22,10 @@ enum proof {
 };
 /* For changes that could take the account from its user: refuses tokens, and demands a fresh proof.
  * The password is the member `password`. Sets req->user. */
-void proof_require(struct api_request *req, enum proof proof);
+bool proof_require(struct api_request *req, enum proof proof);
 /* The same as api_find_user for req->name, but refuses an operator's own account: the requests for
  * it demand a proof. */
 bool proof_find_other(struct api_request *req);
-void password_store(struct api_request *req, const char *password);
+bool password_store(struct api_request *req, const char *password);
 
 #endif

@@ -7,12 +7,9 @@
 #include "nodes/api/moderation/staff.h"
 #include "nodes/services/forwarding/forward.h"
 
-static void store_picture(struct api_request *req)
+static void reply_user(struct api_request *req, const char *name)
 {
-    const struct conversion *c = req->state;
-    Weir__PrivatePicture m = WEIR__PRIVATE_PICTURE__INIT;
-    m.jpeg = c->result;
-    api_old_put_personal(req, &m.base);
+    api_reply(req, 200, json_pack("{s:s}", "user", name));
 }
 
 static void put_picture(struct api_request *req)
@@ -22,27 +19,28 @@ static void put_picture(struct api_request *req)
         "this picture is too large or too narrow: up to 50 megapixels, and at most four times as "
         "long as wide",
         "this is no JPEG, PNG, WebP or GIF picture, or it is damaged"};
-    if (api_find_self(req)) {
-        api_prepare(req, 200, json_pack("{s:s}", "user", req->who.user));
-        API_STEPS(req, store_picture);
-        conversion_start(req, &kind);
+    Weir__PrivatePicture m = WEIR__PRIVATE_PICTURE__INIT;
+    if (api_find_self(req) && conversion_start(req, &kind, &m.jpeg) &&
+        api_put_personal(req, &m.base)) {
+        reply_user(req, req->who.user);
     }
 }
 
 static void delete_picture(struct api_request *req)
 {
-    if (api_find_self(req)) {
-        api_prepare(req, 200, json_pack("{s:s}", "user", req->who.user));
-        api_old_clear_personal(req, PRIVATE_BODY(PICTURE));
+    if (api_find_self(req) && api_clear_personal(req, PRIVATE_BODY(PICTURE))) {
+        reply_user(req, req->who.user);
     }
 }
 
 static void delete_any_picture(struct api_request *req)
 {
-    if (api_find_user(req, req->name)) {
-        api_prepare(req, 200, json_pack("{s:s}", "user", req->name));
-        staff_record(req, "remove_picture", req->name, "", "");
-        api_old_clear_personal(req, PRIVATE_BODY(PICTURE));
+    if (!api_find_user(req, req->name)) {
+        return;
+    }
+    staff_start_record(req, "remove_picture", req->name, "", "");
+    if (api_clear_personal(req, PRIVATE_BODY(PICTURE))) {
+        reply_user(req, req->name);
     }
 }
 

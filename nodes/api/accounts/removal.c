@@ -12,13 +12,13 @@
 #include "views/accounts/standing.h"
 #include "views/text.h"
 
-static void check_deletion(struct api_request *req)
+static bool check_deletion(struct api_request *req)
 {
     bool channels_too = api_flag(req, "channels", false);
     json_t *channels = api_own_json(req, json_array());
     if (!api_require_rules(req, VIEW_ACCOUNTS, req->user.name, VIEW_RULES_8) ||
         !api_require_rules(req, VIEW_LIFECYCLE, req->user.name, VIEW_RULES_8)) {
-        return; /* older rules have no index of what a user owns */
+        return false; /* older rules have no index of what a user owns */
     }
     channels_in_use(req, channels);
     if (accounts_is_last_operator(req->views, req->user.name)) {
@@ -29,6 +29,7 @@ static void check_deletion(struct api_request *req)
                   "%s owns %zu channels; delete them or give them away, or send \"channels\": true",
                   req->user.name, json_array_size(channels));
     }
+    return !req->answered;
 }
 
 static void reply_ended(struct api_request *req, int status, const char *member)
@@ -41,34 +42,45 @@ static void reply_ended(struct api_request *req, int status, const char *member)
     }
 }
 
-static void reply_deleted(struct api_request *req)
-{
-    reply_ended(req, 200, "deleted");
-}
-
 /* An error would say that the account stays. The eraser finds the messages of one that is gone. */
-static void reply_unless_account_stays(struct api_request *req)
+static void reply_if_gone(struct api_request *req)
 {
     struct account_user user;
     if (accounts_user(req->views, req->user.name, &user) == WEIR_ENOTFOUND) {
         log_warn("deletion_cut_short", "user=%s", req->user.name);
-        reply_deleted(req);
-    } else if (owned_end_is_ensured(req)) {
-        log_warn("deletion_continues", "user=%s", req->user.name);
-        reply_ended(req, 202, "deleting");
+        reply_ended(req, 200, "deleted");
     }
+}
+
+static void reply_gone_or_going(struct api_request *req)
+{
+    struct account_user user;
+    if (accounts_user(req->views, req->user.name, &user) == WEIR_ENOTFOUND) {
+        reply_if_gone(req);
+        return;
+    }
+    log_warn("deletion_continues", "user=%s", req->user.name);
+    reply_ended(req, 202, "deleting");
+}
+
+static void on_end_ensured(struct api_request *req)
+{
+    req->before_error = reply_gone_or_going;
 }
 
 static void erase_and_reply(struct api_request *req)
 {
-    req->before_error = reply_unless_account_stays;
-    API_STEPS(req, owned_erase_user, reply_deleted);
+    req->before_error = reply_if_gone;
+    if (owned_erase_user_with(req, on_end_ensured)) {
+        reply_ended(req, 200, "deleted");
+    }
 }
 
 static void delete_me(struct api_request *req)
 {
-    API_STEPS(req, check_deletion, erase_and_reply);
-    proof_require(req, PROOF_PASSWORD);
+    if (proof_require(req, PROOF_PASSWORD) && check_deletion(req)) {
+        erase_and_reply(req);
+    }
 }
 
 static void delete_user(struct api_request *req)
@@ -78,15 +90,19 @@ static void delete_user(struct api_request *req)
     }
     if (strcmp(req->name, req->who.user) == 0) {
         api_error(req, 403, "forbidden", "your own account is deleted with DELETE /api/me");
+        return;
     }
-    check_deletion(req);
-    API_STEPS(req, erase_and_reply);
-    staff_record(req, "delete_user", req->name, "", "");
+    if (check_deletion(req) && staff_record(req, "delete_user", req->name, "", "")) {
+        erase_and_reply(req);
+    }
 }
 
 /* The name may belong to another person by now. The follows end after the account. */
 static void finish_deletion(struct api_request *req)
 {
+    if (!api_catch_up(req, VIEW_ACCOUNTS, req->name)) {
+        return;
+    }
     int rc = accounts_user(req->views, req->name, &req->user);
     if (rc != WEIR_ENOTFOUND && !api_check(req, rc, "user")) {
         return;
@@ -100,18 +116,7 @@ static void finish_deletion(struct api_request *req)
     follows_erase(req);
 }
 
-static void run_deletion(struct api_request *req)
-{
-    API_STEPS(req, finish_deletion);
-    api_old_catch_up(req, VIEW_ACCOUNTS, req->name);
-}
-
-const struct api_job job_delete_user = {.kind = TASK_DELETE_USER, .run = run_deletion};
-
-static void record_erasure(struct api_request *req)
-{
-    staff_record(req, "erase_messages", req->name, "", "");
-}
+const struct api_job job_delete_user = {.kind = TASK_DELETE_USER, .run = finish_deletion};
 
 /* A deletion under older rules has left the messages, and they are still shown. */
 static void delete_messages(struct api_request *req)
@@ -121,8 +126,10 @@ static void delete_messages(struct api_request *req)
         return;
     }
     text_copy(req->user.name, sizeof(req->user.name), req->name);
-    api_prepare(req, 200, json_pack("{s:s}", "erased", req->name));
-    API_STEPS(req, owned_require_index, record_erasure, owned_erase_user_entries);
+    if (owned_require_index(req) && staff_record(req, "erase_messages", req->name, "", "") &&
+        owned_erase_user_entries(req)) {
+        api_reply(req, 200, json_pack("{s:s}", "erased", req->name));
+    }
 }
 
 const struct endpoint api_removal[] = {

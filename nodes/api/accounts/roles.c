@@ -55,9 +55,11 @@ static void set_role(struct api_request *req, const char *channel, const char *u
     m.channel = message_text(channel);
     m.user = req->user.name;
     m.by = api_author(req);
-    api_prepare(req, 200, json_pack("{s:s, s:s}", "user", user, "role", m.role));
-    api_old_submit(req, "role", VIEW_ACCOUNTS, account_role_key(channel), &m.base, 0);
-    staff_record(req, "set_role", user, channel, m.role);
+    api_start_submit(req, "role", VIEW_ACCOUNTS, account_role_key(channel), &m.base, 0);
+    staff_start_record(req, "set_role", user, channel, m.role);
+    if (api_await(req, "record")) {
+        api_reply(req, 200, json_pack("{s:s, s:s}", "user", user, "role", m.role));
+    }
 }
 
 static void put_role(struct api_request *req)

@@ -20,26 +20,25 @@ METRIC_STATIC_ARRAY(counter, logins, "weir_logins_total", SESSION_LOGINS_HELP,
 #define DAY_S            86400
 #define COOKIE_LINES_MAX 1024
 
-void session_catch_up(struct api_request *req, const char *user)
+bool session_catch_up(struct api_request *req, const char *user)
 {
-    api_old_catch_up(req, VIEW_ACCOUNTS, user);
-    api_old_catch_up(req, VIEW_PRIVATE, NULL);
+    api_start_catch_up(req, VIEW_ACCOUNTS, user);
+    api_start_catch_up(req, VIEW_PRIVATE, NULL);
+    return api_await(req, "views");
 }
 
-static void find_by_address(struct api_request *req)
-{
-    mailbox_user(req->api, api_text(req, "name"), req->name);
-    api_old_catch_up(req, VIEW_ACCOUNTS, req->name);
-}
-
-void session_find_account(struct api_request *req)
+bool session_find_account(struct api_request *req)
 {
     const char *given = api_text(req, "name");
     api_name_parse(given, req->name);
-    if (req->name[0] == '\0' && strchr(given, '@') != NULL) {
-        API_STEPS(req, find_by_address);
+    if (!session_catch_up(req, req->name)) {
+        return false;
     }
-    session_catch_up(req, req->name);
+    if (req->name[0] != '\0' || strchr(given, '@') == NULL) {
+        return true;
+    }
+    mailbox_user(req->api, given, req->name);
+    return api_catch_up(req, VIEW_ACCOUNTS, req->name);
 }
 
 /* --- Refusals --- */
@@ -68,14 +67,6 @@ void session_refuse(struct api_request *req, const char *account, const char *co
 }
 
 /* --- Cookies --- */
-
-struct new_session {
-    json_t *fields;
-    int status;
-    char token[ACCOUNT_SECRET_MAX];
-    const char *password_hash; /* against which a log-in was checked */
-    const char *sso_session;   /* may be NULL */
-};
 
 /* An older node would replace or delete only one of the two cookies. */
 static bool all_nodes_know_host_cookies(const struct api_request *req)
@@ -174,18 +165,17 @@ static json_t *add_pass(struct api_request *req, json_t *answer, const char *tok
     return answer;
 }
 
-static void reply_started(struct api_request *req)
+static void reply_started(struct api_request *req, int status, json_t *fields, const char *token)
 {
-    const struct new_session *s = req->state;
     json_t *answer =
         json_pack("{s:s, s:s}", "user", req->user.name, "display_name", req->user.display_name);
-    if (s->fields != NULL) {
-        (void)json_object_update(answer, s->fields);
+    if (fields != NULL) {
+        (void)json_object_update(answer, fields);
     }
-    if (s->status != 303 && api_is_from_elsewhere(req)) { /* the browser would drop a cookie */
-        api_reply(req, s->status, add_pass(req, answer, s->token, true));
+    if (status != 303 && api_is_from_elsewhere(req)) { /* the browser would drop a cookie */
+        api_reply(req, status, add_pass(req, answer, token, true));
     } else {
-        reply_cookies(req, s->status, answer, req->user.name, s->token);
+        reply_cookies(req, status, answer, req->user.name, token);
     }
 }
 
@@ -202,14 +192,15 @@ static void refuse_suspended(struct api_request *req, int status)
     }
 }
 
-static void issue_token(struct api_request *req)
+/* Returns the token, which belongs to the request. NULL: the request is answered. */
+static const char *issue_token(struct api_request *req, const char *sso_session)
 {
+    char *token = api_alloc(req, ACCOUNT_SECRET_MAX);
+    if (token == NULL) {
+        return NULL;
+    }
     char *scopes[] = {message_text(ACCOUNT_SESSION)}, name[ACCOUNT_TOKEN_NAME_MAX + 1];
     Weir__TokenIssue m = WEIR__TOKEN_ISSUE__INIT;
-    struct new_session *s = req->state;
-    if (req->user.suspended) {
-        refuse_suspended(req, s->status);
-    }
     device_name(req, name);
     m.user = req->user.name;
     m.name = name;
@@ -217,22 +208,30 @@ static void issue_token(struct api_request *req)
     m.n_scopes = 1;
     m.expires_ms = api_now_ms(req) + SESSION_DAYS * (DAY_S * 1000ll);
     req->tolerant = false;
-    token_make(req, m.user, s->token);
+    token_make(req, m.user, token);
     if (all_nodes_know_host_cookies(req)) {
-        cookie_mark_token(s->token);
+        cookie_mark_token(token);
     }
-    uint8_t sso_session[ACCOUNT_HASH_SIZE];
-    if (s->sso_session != NULL && views_support(req->views, VIEW_ACCOUNTS, m.user, SSO_RULES)) {
-        sso_session_hash(req->api, s->sso_session, sso_session);
-        m.sso_session = (ProtobufCBinaryData){sizeof(sso_session), sso_session};
+    uint8_t sso_hash[ACCOUNT_HASH_SIZE];
+    if (sso_session[0] != '\0' && views_support(req->views, VIEW_ACCOUNTS, m.user, SSO_RULES)) {
+        sso_session_hash(req->api, sso_session, sso_hash);
+        m.sso_session = (ProtobufCBinaryData){sizeof(sso_hash), sso_hash};
     }
-    token_issue(req, &m, s->token);
+    return token_issue(req, &m, token) ? token : NULL;
 }
 
-/* The provider has just confirmed the user, or does not decide about the account. */
-static void unlock(struct api_request *req)
+/* Returns the token, as issue_token does. */
+static const char *open_session(struct api_request *req, int status, const char *sso_session)
 {
-    sso_set_state(req, SSO_CONFIRMED);
+    /* The provider has just confirmed the user, or does not decide about the account. */
+    if (!sso_set_state(req, SSO_CONFIRMED)) {
+        return NULL;
+    }
+    if (req->user.suspended) {
+        refuse_suspended(req, status);
+        return NULL;
+    }
+    return issue_token(req, sso_session);
 }
 
 void session_start(struct api_request *req, int status)
@@ -243,86 +242,68 @@ void session_start(struct api_request *req, int status)
 void session_start_with(struct api_request *req, int status, json_t *fields,
                         const char *sso_session)
 {
-    struct new_session *s = api_old_state(req, sizeof(*s));
-    if (s != NULL) {
-        s->status = status;
-        s->fields = fields;
-        s->sso_session = sso_session[0] != '\0' ? sso_session : NULL;
-        API_STEPS(req, unlock, issue_token, reply_started);
+    const char *token = open_session(req, status, sso_session);
+    if (token != NULL) {
+        reply_started(req, status, fields, token);
     }
 }
 
 /* --- Log in --- */
 
-static void check_password(struct api_request *req)
+/* Sets req->user. Returns the hash that the password fits; NULL: the request is answered. */
+static const char *require_password(struct api_request *req)
 {
-    struct new_session *s = api_old_state(req, sizeof(*s));
-    if (s == NULL) {
-        return;
+    (void)api_require_own_origin(req);
+    (void)api_text(req, "name");
+    const char *password = api_text(req, "password");
+    (void)api_text(req, "code");
+    if (!session_find_account(req)) {
+        return NULL;
     }
-    s->status = 200;
+    const char *hash = "";
     int rc = accounts_user(req->views, req->name, &req->user);
     if (rc == WEIR_ENOTFOUND) { /* it takes as long as a wrong password, and fails */
         req->user = (struct account_user){0};
         memcpy(req->user.name, req->name, sizeof(req->name));
-        password_verify(req, "", api_text(req, "password"), "wrong name or password");
     } else if (api_check(req, rc, "log-in")) {
-        s->password_hash = password_hash_of(req);
-        password_verify(req, s->password_hash, api_text(req, "password"), "wrong name or password");
+        hash = password_hash_of(req);
     }
-}
-
-static void compare_password(struct api_request *req)
-{
-    const struct new_session *s = req->state;
-    if (strcmp(s->password_hash, password_hash_of(req)) != 0) {
-        token_withdraw(req, s->token);
+    if (!password_verify(req, hash, password, "wrong name or password")) {
+        return NULL;
     }
+    /* After the password, so that only its holder learns how the account logs in. */
+    return sso_require_password_use(req) ? hash : NULL;
 }
 
-/* A new password may have ended all log-ins while the old one was being checked. */
-static void confirm_password(struct api_request *req)
+bool session_check_credentials(struct api_request *req)
 {
-    API_STEPS(req, compare_password);
-    api_old_catch_up(req, VIEW_PRIVATE, NULL);
-}
-
-/* Before the second factor, whose codes work once. */
-static void check_standing(struct api_request *req)
-{
-    if (req->user.suspended) {
-        refuse_suspended(req, 200);
-    }
-}
-
-/* After the password, so that only its holder learns how the account logs in. */
-static void check_method(struct api_request *req)
-{
-    (void)sso_require_password_use(req);
-}
-
-static void require_password(struct api_request *req)
-{
-    (void)api_require_own_origin(req);
-    (void)api_text(req, "name");
-    (void)api_text(req, "password");
-    (void)api_text(req, "code");
-    API_STEPS(req, check_password, check_method);
-    session_find_account(req);
-}
-
-void session_check_credentials(struct api_request *req)
-{
-    API_STEPS(req, factor_require);
-    require_password(req);
+    return require_password(req) != NULL && factor_require(req);
 }
 
 static void post_login(struct api_request *req)
 {
     req->counters = logins;
-    API_STEPS(req, check_standing, factor_require, unlock, issue_token, confirm_password,
-              reply_started);
-    require_password(req);
+    const char *checked_hash = require_password(req);
+    if (checked_hash == NULL) {
+        return;
+    }
+    if (req->user.suspended) { /* before the second factor, whose codes work once */
+        refuse_suspended(req, 200);
+        return;
+    }
+    if (!factor_require(req)) {
+        return;
+    }
+    const char *token = open_session(req, 200, "");
+    if (token == NULL || !api_catch_up(req, VIEW_PRIVATE, NULL)) {
+        return;
+    }
+    /* A new password may have ended all log-ins while the old one was being checked. */
+    if (strcmp(checked_hash, password_hash_of(req)) != 0) {
+        token_withdraw(req, token);
+        return;
+    }
+    reply_started(req, 200, NULL, token);
 }
 
 /* --- Passes --- */
@@ -343,26 +324,27 @@ static void post_pass(struct api_request *req)
 
 /* --- Log out --- */
 
-void sessions_end(struct api_request *req, const char *user, bool tokens_too)
+void sessions_start_end(struct api_request *req, const char *user, bool tokens_too)
 {
     Weir__SessionsEnd m = WEIR__SESSIONS_END__INIT;
     m.user = message_text(user);
     m.all_tokens = tokens_too;
-    api_old_submit(req, "log-out", VIEW_ACCOUNTS, user, &m.base, ACCEPT(NOT_FOUND));
+    api_start_submit(req, "log-out", VIEW_ACCOUNTS, user, &m.base, ACCEPT(NOT_FOUND));
 }
 
-static void reply_logged_out(struct api_request *req)
+bool sessions_end(struct api_request *req, const char *user, bool tokens_too)
 {
-    session_reply_ended(req, 200, json_pack("{s:s}", "user", req->who.user));
+    sessions_start_end(req, user, tokens_too);
+    return api_await(req, "record");
 }
 
 static void post_logout(struct api_request *req)
 {
-    API_STEPS(req, reply_logged_out);
-    if (api_flag(req, "everywhere", false)) {
-        sessions_end(req, req->who.user, false);
-    } else {
-        token_revoke(req, req->who.user, req->who.token);
+    const bool has_ended = api_flag(req, "everywhere", false)
+                               ? sessions_end(req, req->who.user, false)
+                               : token_revoke(req, req->who.user, req->who.token);
+    if (has_ended) {
+        session_reply_ended(req, 200, json_pack("{s:s}", "user", req->who.user));
     }
 }
 

@@ -17,20 +17,21 @@ void session_start_with(struct api_request *req, int status, json_t *fields,
 /* Answers, and deletes the cookie. */
 void session_reply_ended(struct api_request *req, int status, json_t *answer);
 /* Ends all log-ins of the user. */
-void sessions_end(struct api_request *req, const char *user, bool tokens_too);
+bool sessions_end(struct api_request *req, const char *user, bool tokens_too);
+void sessions_start_end(struct api_request *req, const char *user, bool tokens_too);
 /* True when this request gets cookies with COOKIE_HOST_PREFIX (nodes/runtime/cookie.h). */
 bool session_uses_host_cookies(const struct api_request *req);
-/* Answers 401 after a delay that grows with the failures of the address and of the account. */
+/* Waits, and then answers 401. The delay grows with the failures of the address and the account. */
 void session_refuse(struct api_request *req, const char *account, const char *code,
                     const char *text);
 /* Waits until this node knows everything that was acknowledged about the account, so that an old
  * password fails at once. */
-void session_catch_up(struct api_request *req, const char *user);
+bool session_catch_up(struct api_request *req, const char *user);
 /* The same for the member `name`, which may be a verified e-mail address. Sets req->name; "":
  * nobody. */
-void session_find_account(struct api_request *req);
+bool session_find_account(struct api_request *req);
 /* Checks the members `name`, `password` and `code` as a log-in does, but starts none, and accepts a
- * suspended user. The next step has req->user. It replaces req->state. */
-void session_check_credentials(struct api_request *req);
+ * suspended user. Sets req->user. */
+bool session_check_credentials(struct api_request *req);
 
 #endif

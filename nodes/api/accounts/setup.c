@@ -59,9 +59,8 @@ static void get_setup(struct api_request *req)
 {
     char code[SEAL_CODE_SIZE];
     char link[LINK_SIZE];
-    int rc = make_code(req->api, code);
-    if (rc != 0) {
-        (void)api_check(req, rc, "setup code");
+    if (!api_catch_up(req, VIEW_ACCOUNTS, account_role_key("")) ||
+        !api_check(req, make_code(req->api, code), "setup code")) {
         return;
     }
     make_link(req->api, code, link);
@@ -70,14 +69,8 @@ static void get_setup(struct api_request *req)
                         setup_is_used(req->api)));
 }
 
-static void catch_up_for_setup(struct api_request *req)
-{
-    API_STEPS(req, get_setup);
-    api_old_catch_up(req, VIEW_ACCOUNTS, account_role_key(""));
-}
-
 const struct endpoint api_setup[] = {
-    API_ROW("GET", "/api/admin/setup", API_OPERATOR, AT_ANY, UNCACHED, catch_up_for_setup, NULL,
+    API_ROW("GET", "/api/admin/setup", API_OPERATOR, AT_ANY, UNCACHED, get_setup, NULL,
             "{setup_code, link, used: bool}",
             "the setup code of a new cluster, its link, and whether it was used"),
     {0},

@@ -6,19 +6,14 @@
 #include "nodes/api/limits.h"
 #include "nodes/api/moderation/staff.h"
 
-static void erase_name(struct api_request *req)
-{
-    api_old_clear_personal(req, PRIVATE_BODY(SHOWN_NAME));
-}
-
 /* Another node may just have stored it. */
-static void erase_newest_name(struct api_request *req)
+static bool erase_name(struct api_request *req)
 {
-    API_STEPS(req, erase_name);
-    api_old_catch_up(req, VIEW_PRIVATE, NULL);
+    return api_catch_up(req, VIEW_PRIVATE, NULL) &&
+           api_clear_personal(req, PRIVATE_BODY(SHOWN_NAME));
 }
 
-static void store_name(struct api_request *req, char *text)
+static bool store_name(struct api_request *req, char *text)
 {
     struct shown_name stored;
     Weir__PrivateShownName m = WEIR__PRIVATE_SHOWN_NAME__INIT;
@@ -27,7 +22,7 @@ static void store_name(struct api_request *req, char *text)
     if (shown_name_get(req->views, &req->user, &stored) == 0 && strcmp(stored.text, text) == 0) {
         m.version = stored.version; /* earlier chat messages keep it */
     }
-    api_old_put_personal(req, &m.base);
+    return api_put_personal(req, &m.base);
 }
 
 static void put_name(struct api_request *req)
@@ -42,20 +37,20 @@ static void put_name(struct api_request *req)
         !api_require_rules(req, VIEW_PRIVATE, "", SHOWN_NAME_RULES)) {
         return;
     }
-    api_prepare(req, 200, json_pack("{s:s, s:s}", "user", req->user.name, "shown_name", text));
-    if (text[0] == '\0') {
-        erase_newest_name(req);
-    } else {
-        store_name(req, text);
+    const bool is_stored = text[0] == '\0' ? erase_name(req) : store_name(req, text);
+    if (is_stored) {
+        api_reply(req, 200, json_pack("{s:s, s:s}", "user", req->user.name, "shown_name", text));
     }
 }
 
 static void delete_any_name(struct api_request *req)
 {
-    if (api_find_user(req, req->name)) {
-        api_prepare(req, 200, json_pack("{s:s}", "user", req->name));
-        staff_record(req, "remove_shown_name", req->name, "", "");
-        erase_newest_name(req);
+    if (!api_find_user(req, req->name)) {
+        return;
+    }
+    staff_start_record(req, "remove_shown_name", req->name, "", "");
+    if (erase_name(req)) {
+        api_reply(req, 200, json_pack("{s:s}", "user", req->name));
     }
 }
 

@@ -34,56 +34,37 @@ static bool is_invited(const struct signup *s)
     return s->invitation[0] != '\0' && !s->founder;
 }
 
-/* --- Steps --- */
+/* --- The records --- */
 
-static void link_person(struct api_request *req)
+static bool store_credential(struct api_request *req, const struct signup *s)
 {
-    const struct signup *s = req->state;
-    identity_link(req, s->person.identity);
-}
-
-static void store_credential(struct api_request *req)
-{
-    const struct signup *s = req->state;
     (void)snprintf(req->user.credential, sizeof(req->user.credential), "%012llx",
                    (unsigned long long)(env_random_u64(req->node->env) >> 16));
     if (s->from_provider) {
-        API_STEPS(req, sso_keep_default, link_person);
-    } else {
-        password_store(req, api_text(req, "password"));
+        return sso_keep_default(req) && identity_link(req, s->person.identity);
     }
-}
-
-static void use_invitation(struct api_request *req)
-{
-    struct signup *s = req->state;
-    if (is_invited(s)) {
-        joining_reserve(req, &s->joining);
-    }
+    return password_store(req, api_text(req, "password"));
 }
 
 /* EXISTS: another request took the name, the name is a deleted user's, or the record was sent
  * twice. */
-static void check_created(struct api_request *req)
-{
-    struct account_user stored;
-    if (accounts_user(req->views, req->user.name, &stored) != 0 ||
-        strcmp(stored.credential, req->user.credential) != 0) {
-        api_field_error(req, "name", 409, "exists", "the name %s is taken", req->user.name);
-    } else {
-        req->user = stored;
-    }
-    req->tolerant = true;
-}
-
-static void create_user(struct api_request *req)
+static bool create_user(struct api_request *req)
 {
     Weir__UserCreate m = WEIR__USER_CREATE__INIT;
     m.name = req->user.name;
     m.display_name = req->user.display_name;
     m.credential = req->user.credential;
-    API_STEPS(req, check_created);
-    api_old_submit(req, "user", VIEW_ACCOUNTS, m.name, &m.base, ACCEPT(EXISTS));
+    if (!api_submit(req, "user", VIEW_ACCOUNTS, m.name, &m.base, ACCEPT(EXISTS))) {
+        return false;
+    }
+    struct account_user stored;
+    if (accounts_user(req->views, req->user.name, &stored) != 0 ||
+        strcmp(stored.credential, req->user.credential) != 0) {
+        api_field_error(req, "name", 409, "exists", "the name %s is taken", req->user.name);
+        return false;
+    }
+    req->user = stored;
+    return true;
 }
 
 static void refuse_used_code(struct api_request *req)
@@ -94,66 +75,62 @@ static void refuse_used_code(struct api_request *req)
 
 /* EXISTS: the record was sent twice, or another person has used the code at the same time. The code
  * admits one person, so the other one's account is deleted. */
-static void check_appointed(struct api_request *req)
+static bool appoint_founder(struct api_request *req)
 {
     enum account_role role = ACCOUNT_NONE;
-    if (!api_check(req, accounts_role(req->views, "", req->user.name, &role), "role")) {
-        return;
-    }
-    req->tolerant = true;
-    if (role == ACCOUNT_OPERATOR) {
-        log_info("first_operator", "user=%s", req->user.name);
-    } else if (views_support_all(req->views, VIEW_ACCOUNTS, VIEW_RULES_8)) {
-        API_STEPS(req, owned_erase_user, refuse_used_code);
-    } else {
-        refuse_used_code(req);
-    }
-}
-
-static void appoint_founder(struct api_request *req)
-{
-    const struct signup *s = req->state;
     Weir__RoleSet m = WEIR__ROLE_SET__INIT;
-    if (!s->founder) {
-        return;
-    }
     m.user = req->user.name;
     m.role = message_text("operator");
     m.by = message_text("setup");
-    req->tolerant = false;
-    API_STEPS(req, check_appointed);
-    api_old_submit(req, "role", VIEW_ACCOUNTS, account_role_key(""), &m.base, ACCEPT(EXISTS));
-}
-
-static void accept_proof(struct api_request *req)
-{
-    const struct signup *s = req->state;
-    if (s->from_provider) {
-        grant_accept(req, &s->person.proof);
+    if (!api_submit(req, "role", VIEW_ACCOUNTS, account_role_key(""), &m.base, ACCEPT(EXISTS)) ||
+        !api_check(req, accounts_role(req->views, "", req->user.name, &role), "role")) {
+        return false;
     }
+    if (role == ACCOUNT_OPERATOR) {
+        log_info("first_operator", "user=%s", req->user.name);
+        return true;
+    }
+    req->tolerant = true;
+    if (!views_support_all(req->views, VIEW_ACCOUNTS, VIEW_RULES_8) || owned_erase_user(req)) {
+        refuse_used_code(req);
+    }
+    return false;
 }
 
-static void store_email(struct api_request *req)
+static bool create_account(struct api_request *req, struct signup *s)
 {
-    const struct signup *s = req->state;
+    if (!store_credential(req, s)) {
+        return false;
+    }
+    if (is_invited(s) && !joining_reserve(req, &s->joining)) {
+        return false;
+    }
+    if (!consent_store(req) || !create_user(req)) {
+        return false;
+    }
+    return !s->founder || appoint_founder(req);
+}
+
+/* The account works without these records. */
+static bool complete_account(struct api_request *req, struct signup *s)
+{
+    req->tolerant = true;
+    if (s->from_provider && !grant_accept(req, &s->person.proof)) {
+        return false;
+    }
+    /* After a failure, the use stays reserved, so the user can open the link again. */
+    if (s->joining.group.id != 0 && !joining_enter(req, &s->joining)) {
+        return false;
+    }
     const char *address = api_text_or(req, "email", s->person.email);
-    if (address[0] != '\0') {
-        email_set(req, address, strcmp(address, s->person.email) == 0);
+    if (address[0] == '\0') {
+        return true;
     }
+    return email_set(req, address, strcmp(address, s->person.email) == 0);
 }
 
-/* After a failure, the use stays reserved, so the user can open the link again. */
-static void join_group(struct api_request *req)
+static void log_in(struct api_request *req, const struct signup *s)
 {
-    struct signup *s = req->state;
-    if (s->joining.group.id != 0) {
-        joining_enter(req, &s->joining);
-    }
-}
-
-static void log_in(struct api_request *req)
-{
-    const struct signup *s = req->state;
     bool has_group = s->joining.group.id != 0;
     session_start_with(req, 201,
                        has_group ? api_own_json(req, joining_result(req, &s->joining)) : NULL,
@@ -191,42 +168,35 @@ static void parse_names(struct api_request *req)
     }
 }
 
-static bool policy_admits(const struct api_request *req)
+static bool policy_admits(const struct api_request *req, const struct signup *s)
 {
-    const struct signup *s = req->state;
     uint32_t mode = policy_signup(req->node);
     return mode == CONFIG_SIGNUP_OPEN || (s->from_provider && mode == CONFIG_SIGNUP_PROVIDER);
 }
 
-static void check_invitation(struct api_request *req)
+static bool catch_up(struct api_request *req)
 {
-    struct signup *s = req->state;
-    if (is_invited(s) && joining_find(req, s->invitation, &s->joining) && !policy_admits(req) &&
-        !invitation_opens_signup(req->node, &s->joining.invite)) {
-        api_error(req, 403, "closed", "this invitation is only for people who have an account");
+    if (api_has(req, "setup_code")) {
+        api_start_catch_up(req, VIEW_ACCOUNTS, account_role_key(""));
     }
+    if (!views_ready(req->views)) { /* the site's policy may not be folded yet */
+        api_start_catch_up(req, VIEW_PRIVATE, NULL);
+    }
+    return api_await(req, "views");
 }
 
-static void find_invitation(struct api_request *req)
-{
-    const struct signup *s = req->state;
-    if (is_invited(s)) {
-        joining_catch_up(req, s->invitation);
-    }
-}
-
-static void check_admission(struct api_request *req)
+/* Sets s->founder. */
+static bool check_admission(struct api_request *req, struct signup *s)
 {
     static const char *const refusals[] = {
         [CONFIG_SIGNUP_CLOSED] = "this site's operator creates all accounts",
         [CONFIG_SIGNUP_INVITATION] = "signing up here needs an invitation",
         [CONFIG_SIGNUP_PROVIDER] = "log in with this site's OpenID provider first"};
-    struct signup *s = req->state;
     const char *setup = api_text(req, "setup_code");
     uint32_t mode = policy_signup(req->node);
     setup += strspn(setup, " \t\r\n"); /* it is pasted */
     s->founder = setup_code_is_right(req->api, setup);
-    bool admitted = s->founder || s->invitation[0] != '\0' || policy_admits(req);
+    bool admitted = s->founder || s->invitation[0] != '\0' || policy_admits(req, s);
     if (setup[0] != '\0' && !s->founder) {
         session_refuse(req, "setup", "setup_code", "wrong setup code: see `weir user setup-code`");
     } else if (s->founder && accounts_founded(req->views) != WEIR_ENOTFOUND) {
@@ -234,18 +204,10 @@ static void check_admission(struct api_request *req)
     } else if (!admitted) {
         api_error(req, 403, "closed", "%s", refusals[mode]);
     }
+    return !req->answered;
 }
 
-/* The first operator is the one who answers for the texts. */
-static void check_consent(struct api_request *req)
-{
-    const struct signup *s = req->state;
-    if (!s->founder) {
-        consent_require(req);
-    }
-}
-
-static void check_name_is_free(struct api_request *req)
+static bool check_name_is_free(struct api_request *req)
 {
     const char *name = req->user.name;
     struct account_user other;
@@ -260,39 +222,60 @@ static void check_name_is_free(struct api_request *req)
     } else if (api_name_is_reserved(name)) {
         api_field_error(req, "name", 400, "reserved", "the name %s is not available", name);
     }
-    (void)api_require_rules(req, VIEW_ACCOUNTS, name, VIEW_RULES_3);
+    return api_require_rules(req, VIEW_ACCOUNTS, name, VIEW_RULES_3);
 }
 
 /* A whole school may share one address. Not every link raises the limit, because on an open site
  * anybody can create one. */
-static void limit_client(struct api_request *req)
+static bool limit_client(struct api_request *req, const struct signup *s)
 {
-    const struct signup *s = req->state;
     bool is_trusted = is_invited(s) && joining_is_trusted(req, s->invitation);
-    api_old_limit_client(req, is_trusted ? LIMIT_INVITED_OF_CLIENT : LIMIT_SIGNUPS_OF_CLIENT);
+    return api_limit_client(req, is_trusted ? LIMIT_INVITED_OF_CLIENT : LIMIT_SIGNUPS_OF_CLIENT);
+}
+
+/* Sets s->joining. */
+static bool check_invitation(struct api_request *req, struct signup *s)
+{
+    if (joining_find(req, s->invitation, &s->joining) && !policy_admits(req, s) &&
+        !invitation_opens_signup(req->node, &s->joining.invite)) {
+        api_error(req, 403, "closed", "this invitation is only for people who have an account");
+    }
+    return !req->answered;
+}
+
+static bool admit(struct api_request *req, struct signup *s)
+{
+    if (!catch_up(req) || !check_admission(req, s)) {
+        return false;
+    }
+    /* The first operator is the one who answers for the texts. */
+    if (!s->founder && !consent_require(req)) {
+        return false;
+    }
+    if (!check_name_is_free(req)) {
+        return false;
+    }
+    if (!is_invited(s)) {
+        return limit_client(req, s);
+    }
+    return joining_catch_up(req, s->invitation) && limit_client(req, s) && check_invitation(req, s);
 }
 
 static void post_signup(struct api_request *req)
 {
-    struct signup *s = api_old_state(req, sizeof(*s));
+    struct signup s = {0};
     if (!api_require_own_origin(req)) {
         return;
     }
-    s->from_provider = is_from_provider(req, &s->person);
-    s->invitation = api_text(req, "invitation");
+    s.from_provider = is_from_provider(req, &s.person);
+    s.invitation = api_text(req, "invitation");
     parse_names(req);
-    if (!s->from_provider) {
+    if (!s.from_provider) {
         password_check(req);
     }
     email_check(req, api_text(req, "email"));
-    API_STEPS(req, check_admission, check_consent, check_name_is_free, find_invitation,
-              limit_client, check_invitation, store_credential, use_invitation, consent_store,
-              create_user, appoint_founder, accept_proof, join_group, store_email, log_in);
-    if (api_has(req, "setup_code")) {
-        api_old_catch_up(req, VIEW_ACCOUNTS, account_role_key(""));
-    }
-    if (!views_ready(req->views)) { /* the site's policy may not be folded yet */
-        api_old_catch_up(req, VIEW_PRIVATE, NULL);
+    if (admit(req, &s) && create_account(req, &s) && complete_account(req, &s)) {
+        log_in(req, &s);
     }
 }
 

@@ -9,14 +9,6 @@
 
 /* --- Issuing --- */
 
-static void check_issued(struct api_request *req)
-{
-    if (req->verdict == VERDICT_LIMIT) {
-        api_error(req, 409, "limit", "a user has at most %d tokens; revoke one first",
-                  ACCOUNT_TOKENS_MAX);
-    }
-}
-
 void token_make(struct api_request *req, const char *user, char ret_token[ACCOUNT_SECRET_MAX])
 {
     uint8_t random[ACCOUNT_RANDOM_SIZE], hash[ACCOUNT_HASH_SIZE];
@@ -24,35 +16,35 @@ void token_make(struct api_request *req, const char *user, char ret_token[ACCOUN
     account_token_make(user, random, ret_token, hash);
 }
 
-void token_issue(struct api_request *req, const Weir__TokenIssue *issue, const char *token)
+bool token_issue(struct api_request *req, const Weir__TokenIssue *issue, const char *token)
 {
     uint8_t hash[ACCOUNT_HASH_SIZE];
     Weir__TokenIssue m = *issue;
     account_secret_hash(token, hash);
     m.token_hash = (ProtobufCBinaryData){sizeof(hash), hash};
     /* A token is random: an existing one is this one, sent twice. */
-    API_STEPS(req, check_issued);
-    api_old_submit(req, "token", VIEW_ACCOUNTS, m.user, &m.base, ACCEPT(EXISTS) | ACCEPT(LIMIT));
-}
-
-static void refuse_ended(struct api_request *req)
-{
-    api_error(req, 401, "unauthorized", "this log-in or password has just ended; log in again");
+    if (!api_submit(req, "token", VIEW_ACCOUNTS, m.user, &m.base, ACCEPT(EXISTS) | ACCEPT(LIMIT))) {
+        return false;
+    }
+    if (req->verdict == VERDICT_LIMIT) {
+        api_error(req, 409, "limit", "a user has at most %d tokens; revoke one first",
+                  ACCOUNT_TOKENS_MAX);
+    }
+    return !req->answered;
 }
 
 void token_withdraw(struct api_request *req, const char *token)
 {
     uint8_t hash[ACCOUNT_HASH_SIZE];
     account_secret_hash(token, hash);
-    API_STEPS(req, refuse_ended);
-    token_revoke(req, req->user.name, hash);
+    if (token_revoke(req, req->user.name, hash)) {
+        api_error(req, 401, "unauthorized", "this log-in or password has just ended; log in again");
+    }
 }
 
-static void issue_for_user(struct api_request *req)
+static bool issue_for_user(struct api_request *req, char ret_token[ACCOUNT_SECRET_MAX])
 {
     char *scopes[ACCOUNT_SCOPES_MAX] = {message_text("chat")};
-    char token[ACCOUNT_SECRET_MAX], id[ACCOUNT_TOKEN_ID_SIZE];
-    uint8_t hash[ACCOUNT_HASH_SIZE];
     Weir__TokenIssue m = WEIR__TOKEN_ISSUE__INIT;
     m.user = req->user.name;
     m.scopes = scopes;
@@ -69,17 +61,25 @@ static void issue_for_user(struct api_request *req)
     if (views_support(req->views, VIEW_ACCOUNTS, m.user, VIEW_RULES_3)) {
         (void)api_check_limits(req, "name");
     }
-    token_make(req, m.user, token);
-    token_issue(req, &m, token);
+    token_make(req, m.user, ret_token);
+    return token_issue(req, &m, ret_token);
+}
+
+static void reply_issued(struct api_request *req, const char *token)
+{
+    char id[ACCOUNT_TOKEN_ID_SIZE];
+    uint8_t hash[ACCOUNT_HASH_SIZE];
     account_secret_hash(token, hash);
     account_token_id(hash, id);
-    api_prepare(req, 201, json_pack("{s:s, s:s, s:s}", "user", m.user, "token", token, "id", id));
+    api_reply(req, 201,
+              json_pack("{s:s, s:s, s:s}", "user", req->user.name, "token", token, "id", id));
 }
 
 static void post_token(struct api_request *req)
 {
-    if (api_find_user(req, req->name)) {
-        issue_for_user(req);
+    char token[ACCOUNT_SECRET_MAX];
+    if (api_find_user(req, req->name) && issue_for_user(req, token)) {
+        reply_issued(req, token);
     }
 }
 
@@ -88,24 +88,23 @@ static int has_hash(void *hash, const struct account_token *t)
     return memcmp(t->hash, hash, sizeof(t->hash)) == 0;
 }
 
-/* The log may have ended all tokens after the log-in was checked, and before the new one. */
-static void confirm_login(struct api_request *req)
-{
-    int found = accounts_tokens(req->views, req->who.user, has_hash, req->who.token);
-    const char *token = json_string_value(json_object_get(req->prepared, "token"));
-    if (api_check(req, found, "log-in") && found == 0 && token != NULL) {
-        token_withdraw(req, token);
-    }
-}
-
 /* Only a log-in can do this: a token can't make stronger ones. */
 static void post_own_token(struct api_request *req)
 {
+    char token[ACCOUNT_SECRET_MAX];
     if (!req->who.session) {
         api_error(req, 403, "forbidden", "log in to create tokens");
-    } else if (api_find_self(req)) {
-        API_STEPS(req, confirm_login);
-        issue_for_user(req);
+        return;
+    }
+    if (!api_find_self(req) || !issue_for_user(req, token)) {
+        return;
+    }
+    /* The log may have ended all tokens after the log-in was checked, and before the new one. */
+    int found = accounts_tokens(req->views, req->who.user, has_hash, req->who.token);
+    if (found == 0) {
+        token_withdraw(req, token);
+    } else if (api_check(req, found, "log-in")) {
+        reply_issued(req, token);
     }
 }
 
@@ -160,13 +159,20 @@ static void get_own(struct api_request *req)
 
 /* --- Revoking --- */
 
-void token_revoke(struct api_request *req, const char *user, const uint8_t hash[ACCOUNT_HASH_SIZE])
+void token_start_revoke(struct api_request *req, const char *user,
+                        const uint8_t hash[ACCOUNT_HASH_SIZE])
 {
     Weir__TokenRevoke m = WEIR__TOKEN_REVOKE__INIT;
     m.user = message_text(user);
     m.token_hash = (ProtobufCBinaryData){ACCOUNT_HASH_SIZE, (uint8_t *)(uintptr_t)hash};
     /* NOT_FOUND: a concurrent request revoked it first. */
-    api_old_submit(req, "token", VIEW_ACCOUNTS, user, &m.base, ACCEPT(NOT_FOUND));
+    api_start_submit(req, "token", VIEW_ACCOUNTS, user, &m.base, ACCEPT(NOT_FOUND));
+}
+
+bool token_revoke(struct api_request *req, const char *user, const uint8_t hash[ACCOUNT_HASH_SIZE])
+{
+    token_start_revoke(req, user, hash);
+    return api_await(req, "record");
 }
 
 struct token_find {
@@ -192,9 +198,8 @@ static void revoke_by_id(struct api_request *req, const char *user)
     int rc = accounts_tokens(req->views, user, find_token, &find);
     if (rc == 0) {
         api_error(req, 404, "not_found", "%s has no token %s", user, req->id);
-    } else if (api_check(req, rc, "token")) {
-        api_prepare(req, 200, json_pack("{s:s, s:s}", "user", user, "revoked", req->id));
-        token_revoke(req, user, find.hash);
+    } else if (api_check(req, rc, "token") && token_revoke(req, user, find.hash)) {
+        api_reply(req, 200, json_pack("{s:s, s:s}", "user", user, "revoked", req->id));
     }
 }
 

@@ -6,10 +6,12 @@
 
 void token_make(struct api_request *req, const char *user, char ret_token[ACCOUNT_SECRET_MAX]);
 /* Submits the record. The caller has set the user and the scopes. */
-void token_issue(struct api_request *req, const Weir__TokenIssue *issue, const char *token);
+bool token_issue(struct api_request *req, const Weir__TokenIssue *issue, const char *token);
 /* Revokes a new token of req->user whose proof has ended meanwhile, and answers 401. */
 void token_withdraw(struct api_request *req, const char *token);
-void token_revoke(struct api_request *req, const char *user, const uint8_t hash[ACCOUNT_HASH_SIZE]);
+bool token_revoke(struct api_request *req, const char *user, const uint8_t hash[ACCOUNT_HASH_SIZE]);
+void token_start_revoke(struct api_request *req, const char *user,
+                        const uint8_t hash[ACCOUNT_HASH_SIZE]);
 /* The tokens of req->user, without their secrets. */
 json_t *tokens_json(struct api_request *req);
 

@@ -42,21 +42,20 @@ static Weir__UserCreate creation_of(struct api_request *req)
     return m;
 }
 
-static void create_user(struct api_request *req)
+/* A deletion under older rules has left channels, roles and subscriptions. */
+static bool clear_name(struct api_request *req, const char *name)
 {
-    const Weir__UserCreate m = creation_of(req);
-    API_STEPS(req, reply_created);
-    api_old_submit(req, "user", VIEW_ACCOUNTS, m.name, &m.base, ACCEPT(EXISTS));
-}
-
-static void record_reuse(struct api_request *req)
-{
-    staff_record(req, "reuse_name", req->user.name, "", "");
+    if (!api_require_rules(req, VIEW_ACCOUNTS, name, VIEW_RULES_8)) {
+        return false;
+    }
+    text_copy(req->user.name, sizeof(req->user.name), name);
+    return owned_require_index(req) && staff_record(req, "reuse_name", req->user.name, "", "") &&
+           owned_erase_user(req) && mutes_forget(req) && payments_reset_user(req);
 }
 
 static void post_users(struct api_request *req)
 {
-    const Weir__UserCreate m = creation_of(req);
+    Weir__UserCreate m = creation_of(req);
     int rc = accounts_user(req->views, m.name, &req->user);
     if (!name_valid(m.name)) {
         API_MALFORMED(req, "name", "2 to 25 of a-z, 0-9 and _ were expected");
@@ -73,12 +72,12 @@ static void post_users(struct api_request *req)
     } else if (strcasecmp(m.name, m.display_name) != 0) {
         API_MALFORMED(req, "display_name", "it may only differ in capitals");
     }
-    API_STEPS(req, create_user);
-    if (m.reuse && api_require_rules(req, VIEW_ACCOUNTS, m.name, VIEW_RULES_8)) {
-        /* A deletion under older rules has left channels, roles and subscriptions. */
-        text_copy(req->user.name, sizeof(req->user.name), m.name);
-        API_STEPS(req, owned_require_index, record_reuse, owned_erase_user, mutes_forget,
-                  payments_reset_user);
+    if (req->answered || (m.reuse && !clear_name(req, m.name))) {
+        return;
+    }
+    m = creation_of(req); /* the name's state may have changed meanwhile */
+    if (api_submit(req, "user", VIEW_ACCOUNTS, m.name, &m.base, ACCEPT(EXISTS))) {
+        reply_created(req);
     }
 }
 
@@ -97,7 +96,7 @@ static int users_step(struct api_list *l)
 
 static void get_users(struct api_request *req)
 {
-    (void)api_old_list_paged(req, "users", users_step);
+    api_list_send(api_list_new_paged(req, "users", users_step));
 }
 
 const struct endpoint api_users[] = {

@@ -180,8 +180,8 @@ static void put_address(struct api_request *req)
     assert_true(api_find_user(req, names[OWNER_USER]));
     m.address = api_seal(req, ADDRESS, strlen(ADDRESS));
     m.verified = true;
-    api_put_personal(req, &m.base);
-    mailbox_set(req, ADDRESS, true);
+    api_start_put_personal(req, &m.base);
+    mailbox_start_set(req, ADDRESS, true);
     (void)api_own(req, &done, on_done);
 }
 
