@@ -33,9 +33,7 @@ enum need {
 
 struct check {
     struct confirmation *confirmation;
-    struct grant grant;   /* as it was before the provider was asked */
-    const json_t *answer; /* of the token endpoint */
-    struct sso_claims claims;
+    struct grant grant; /* as it was before the provider was asked */
 };
 
 /* --- What an account needs --- */
@@ -115,60 +113,56 @@ int confirm_is_needed(struct api *api, const char *user, bool spares_provider)
 
 /* --- Writing --- */
 
-static void catch_up_personal(struct api_request *req, Weir__PrivateRecord__BodyCase kind)
+static bool catch_up_personal(struct api_request *req, Weir__PrivateRecord__BodyCase kind)
 {
     char name[ACCOUNT_PRIVATE_NAME];
     char key[PRIVATE_KEY_MAX];
     account_private_name(req->user.name, req->user.credential, name);
     private_key(kind, name, key);
-    api_old_catch_up(req, VIEW_PRIVATE, key);
-}
-
-static void erase_unless_linked(struct api_request *req)
-{
-    if (api_personal(req, PRIVATE_BODY(LINK)) == NULL && !req->answered) {
-        api_old_clear_personal(req, PRIVATE_BODY(GRANT));
-        sso_set_state(req, SSO_CONFIRMED);
-    }
-}
-
-static void check_link(struct api_request *req)
-{
-    API_STEPS(req, erase_unless_linked);
-    catch_up_personal(req, PRIVATE_BODY(LINK));
+    return api_catch_up(req, VIEW_PRIVATE, key);
 }
 
 /* The account may be deleted or disconnected meanwhile, and nothing else would erase the record. */
-static void store_grant(struct api_request *req)
+static bool store_grant(struct api_request *req, const struct grant *grant)
 {
-    const struct check *c = req->state;
-    API_STEPS(req, check_link);
-    grant_write(req, &c->grant);
+    if (!grant_write(req, grant) || !catch_up_personal(req, PRIVATE_BODY(LINK))) {
+        return false;
+    }
+    if (api_personal(req, PRIVATE_BODY(LINK)) != NULL || req->answered) {
+        return !req->answered;
+    }
+    api_start_clear_personal(req, PRIVATE_BODY(GRANT));
+    sso_start_set_state(req, SSO_CONFIRMED);
+    return api_await(req, "record");
 }
 
-static void lock(struct api_request *req, const char *reason)
+static void start_lock(struct api_request *req, const char *reason)
 {
     log_info("sso_locked", "user=%s reason=%s", req->user.name, reason);
-    sso_set_state(req, SSO_LOCKED);
+    sso_start_set_state(req, SSO_LOCKED);
 }
 
-static void unlock(struct api_request *req)
+static bool lock_unconfirmed(struct api_request *req)
+{
+    start_lock(req, "unconfirmed");
+    return api_await(req, "record");
+}
+
+static bool unlock(struct api_request *req)
 {
     if (req->user.sso == SSO_LOCKED) {
         log_info("sso_unlocked", "user=%s", req->user.name);
     }
-    if (req->user.sso != SSO_CONFIRMED) {
-        sso_set_state(req, SSO_CONFIRMED);
-    }
+    return req->user.sso == SSO_CONFIRMED || sso_set_state(req, SSO_CONFIRMED);
 }
 
-/* A log-in at the provider is newer than the answer to the earlier token. */
-static bool is_superseded(struct api_request *req)
+/* A log-in at the provider is newer than the answer to the earlier token. Also true if the request
+ * is answered. */
+static bool is_superseded(struct api_request *req, const struct grant *grant)
 {
-    const struct check *c = req->state;
     struct grant now;
     return !api_check(req, grant_read(req->api, &req->user, &now), "grant") ||
-           now.confirmed_ms != c->grant.confirmed_ms;
+           now.confirmed_ms != grant->confirmed_ms;
 }
 
 /* --- The provider vouches --- */
@@ -182,52 +176,47 @@ static bool is_this_person(struct api_request *req, const json_t *claims)
     return identity_of(req->api, &req->user, linked) && strcmp(linked, named) == 0;
 }
 
-static void read_userinfo(struct api_request *req)
+/* `tokens` is the response of the token endpoint. */
+static bool read_claims(struct api_request *req, struct transfer_lane *lane, const json_t *tokens,
+                        struct sso_claims *claims)
 {
-    struct check *c = req->state;
-    c->claims.is_whole = req->remote_status == 200 && is_this_person(req, req->remote);
-    if (c->claims.is_whole) {
-        sso_claims_add(req, &c->claims, SSO_USERINFO, req->remote);
-    }
-}
-
-static void apply_claims(struct api_request *req)
-{
-    struct check *c = req->state;
-    const json_t *values = sso_claims_values(&c->claims, c->grant.sources);
-    if (values == NULL) {
-        log_warn("sso_claims_missing", "user=%s", req->user.name);
-        return;
-    }
-    sso_rights_apply(req, values);
-    bool may_stream = sso_rules_allow_streaming(req->node->config->oidc_roles, values);
-    if (may_stream != c->grant.may_stream && !is_superseded(req)) {
-        c->grant.may_stream = may_stream;
-        store_grant(req);
-    }
-}
-
-static void read_claims(struct api_request *req)
-{
-    struct check *c = req->state;
     const struct config *config = req->node->config;
     const struct oidc_expected expected = {.issuer = config->oidc_issuer,
                                            .client = config->oidc_client,
                                            .now_s = api_now_ms(req) / 1000};
     struct error err = {0};
-    if (config->oidc_roles[0] == '\0' || is_superseded(req)) {
-        return;
+    const json_t *of_token =
+        api_own_json(req, oidc_claims(provider_text(tokens, "id_token"), &expected, &err));
+    claims->is_whole = of_token != NULL && is_this_person(req, of_token);
+    if (claims->is_whole) {
+        sso_claims_add(req, claims, SSO_ID_TOKEN, of_token);
     }
-    const json_t *claims =
-        api_own_json(req, oidc_claims(provider_text(c->answer, "id_token"), &expected, &err));
-    c->claims.is_whole = claims != NULL && is_this_person(req, claims);
-    if (c->claims.is_whole) {
-        sso_claims_add(req, &c->claims, SSO_ID_TOKEN, claims);
+    struct api_fetched info;
+    if (!provider_fetch_userinfo(req, lane, tokens, &info)) {
+        return !req->answered;
     }
-    API_STEPS(req, apply_claims);
-    if (provider_fetch_userinfo(req, c->confirmation->lane)) {
-        API_STEPS(req, read_userinfo);
+    claims->is_whole = info.status == 200 && is_this_person(req, info.json);
+    if (claims->is_whole) {
+        sso_claims_add(req, claims, SSO_USERINFO, info.json);
     }
+    return !req->answered;
+}
+
+static bool apply_claims(struct api_request *req, struct grant *grant,
+                         const struct sso_claims *claims)
+{
+    const json_t *values = sso_claims_values(claims, grant->sources);
+    if (values == NULL) {
+        log_warn("sso_claims_missing", "user=%s", req->user.name);
+        return true;
+    }
+    sso_rights_start_apply(req, values);
+    bool may_stream = sso_rules_allow_streaming(req->node->config->oidc_roles, values);
+    if (may_stream == grant->may_stream || is_superseded(req, grant)) {
+        return api_await(req, "record");
+    }
+    grant->may_stream = may_stream;
+    return store_grant(req, grant);
 }
 
 static int is_valid_token(void *now_ms, const struct account_token *token)
@@ -242,140 +231,122 @@ static bool is_idle(const struct api_request *req)
            !sso_owns_channels(req->views, req->user.name);
 }
 
-static void unlock_unless_doubted(struct api_request *req)
-{
-    const struct check *c = req->state;
-    if (!c->confirmation->is_doubted_again) {
-        unlock(req);
-    }
-}
-
 /* The new refresh token is stored first, because the old one may be used up. */
-static void take_confirmation(struct api_request *req)
+static void take_confirmation(struct api_request *req, struct check *c, const json_t *tokens)
 {
-    struct check *c = req->state;
-    if (is_superseded(req)) {
-        return;
-    }
-    grant_set_token(&c->grant, provider_text(c->answer, "refresh_token"));
+    grant_set_token(&c->grant, provider_text(tokens, "refresh_token"));
     c->grant.confirmed_ms = api_now_ms(req);
     c->grant.is_idle = is_idle(req);
-    API_STEPS(req, store_grant, unlock_unless_doubted, read_claims);
+    if (!store_grant(req, &c->grant)) {
+        return;
+    }
+    if (!c->confirmation->is_doubted_again && !unlock(req)) {
+        return;
+    }
+    if (req->node->config->oidc_roles[0] == '\0' || is_superseded(req, &c->grant)) {
+        return;
+    }
+    struct sso_claims claims = {0};
+    if (read_claims(req, c->confirmation->lane, tokens, &claims)) {
+        apply_claims(req, &c->grant, &claims);
+    }
 }
 
 /* --- It refuses, or says nothing --- */
 
-static void forget_token(struct api_request *req)
-{
-    struct check *c = req->state;
-    if (!is_superseded(req)) {
-        c->grant.refresh_token[0] = '\0';
-        c->grant.may_stream = false;
-        store_grant(req);
-    }
-}
-
 /* The token goes last, so that another node repeats this after a failure. */
-static void take_refusal(struct api_request *req)
+static void take_refusal(struct api_request *req, struct grant *grant)
 {
-    if (is_superseded(req)) {
+    start_lock(req, "refused");
+    sessions_start_end(req, req->user.name, false);
+    sso_rights_start_apply(req, api_own_json(req, json_object()));
+    if (!api_await(req, "record") || is_superseded(req, grant)) {
         return;
     }
-    API_STEPS(req, forget_token);
-    lock(req, "refused");
-    sessions_end(req, req->user.name, false);
-    sso_rights_apply(req, api_own_json(req, json_object()));
+    grant->refresh_token[0] = '\0';
+    grant->may_stream = false;
+    store_grant(req, grant);
 }
 
-static void lock_if_overdue(struct api_request *req)
+static void take_failure(struct api_request *req, const struct check *c, bool is_down,
+                         struct provider_problem problem)
 {
-    const struct check *c = req->state;
-    if (must_lock(req->node, &req->user, &c->grant) && !is_superseded(req)) {
-        lock(req, "unconfirmed");
-    }
-}
-
-static void note_failure(struct api_request *req, bool is_down, const char *reason)
-{
-    const struct check *c = req->state;
     if (req->api->stopping) {
         return;
     }
     c->confirmation->provider = is_down ? PROVIDER_DOWN : PROVIDER_FAILED;
     metric_add(confirmations[API_FAILED], 1);
     log_warn("sso_confirmation_failed", "user=%s status=%d reason=\"%.80s\"", req->user.name,
-             req->remote_status, reason);
-    API_STEPS(req, lock_if_overdue);
-    catch_up_personal(req, PRIVATE_BODY(GRANT));
+             problem.status, problem.reason);
+    if (catch_up_personal(req, PRIVATE_BODY(GRANT)) &&
+        must_lock(req->node, &req->user, &c->grant) && !is_superseded(req, &c->grant)) {
+        lock_unconfirmed(req);
+    }
 }
 
 /* --- Asking --- */
 
 /* Only invalid_grant is about the person (RFC 6749 section 5.2). */
-static void read_answer(struct api_request *req)
+static void take_answer(struct api_request *req, struct check *c, const struct api_fetched *answer)
 {
-    struct check *c = req->state;
-    const int status = req->remote_status;
-    const char *error = provider_text(req->remote, "error");
-    bool vouches = status == 200 && provider_text(req->remote, "access_token")[0] != '\0';
+    const int status = answer->status;
+    const char *error = provider_text(answer->json, "error");
+    bool vouches = status == 200 && provider_text(answer->json, "access_token")[0] != '\0';
     bool refuses = status >= 400 && status <= 403 && strcmp(error, "invalid_grant") == 0;
     if (!vouches && !refuses) {
         bool is_about_all =
             status < 0 || status == 429 || status > 500 || strcmp(error, "invalid_client") == 0;
-        note_failure(req, is_about_all, error);
+        take_failure(req, c, is_about_all, (struct provider_problem){error, status});
         return;
     }
-    c->answer = req->remote;
     c->confirmation->provider = PROVIDER_ANSWERED;
     metric_add(confirmations[vouches ? API_SUCCEEDED : API_REFUSED], 1);
-    API_STEPS(req, vouches ? take_confirmation : take_refusal);
-    catch_up_personal(req, PRIVATE_BODY(GRANT));
+    if (!catch_up_personal(req, PRIVATE_BODY(GRANT)) || is_superseded(req, &c->grant)) {
+        return;
+    }
+    if (vouches) {
+        take_confirmation(req, c, answer->json);
+    } else {
+        take_refusal(req, &c->grant);
+    }
 }
 
-static void send_token(struct api_request *req)
+static void ask_provider(struct api_request *req, struct check *c)
 {
-    const struct check *c = req->state;
+    struct provider_problem problem;
+    if (!provider_load_metadata(req, c->confirmation->lane, &problem)) {
+        return;
+    }
+    if (problem.reason != NULL) {
+        take_failure(req, c, true, problem);
+        return;
+    }
     if (!c->confirmation->may_ask(c->confirmation)) {
         return;
     }
     struct transfer *t = provider_token_request(req, c->confirmation->lane, "refresh_token");
-    if (t != NULL) {
-        transfer_form_add(&t->body, "refresh_token", c->grant.refresh_token);
-        API_STEPS(req, read_answer);
-        api_old_fetch(req, t);
-    }
-}
-
-static void take_metadata(struct api_request *req)
-{
-    const char *problem = provider_take_metadata(req);
-    if (problem != NULL) {
-        note_failure(req, true, problem);
-    } else {
-        send_token(req);
-    }
-}
-
-static void meet_need(struct api_request *req)
-{
-    struct check *c = req->state;
-    if (!api_find_user(req, req->name)) {
+    if (t == NULL) {
         return;
     }
-    if (c->confirmation->follows_doubt && req->user.sso == SSO_CONFIRMED) {
-        req->user.sso = SSO_DOUBTED;
+    transfer_form_add(&t->body, "refresh_token", c->grant.refresh_token);
+    struct api_fetched answer;
+    if (api_fetch(req, t, &answer)) {
+        take_answer(req, c, &answer);
     }
+}
+
+static void meet_need(struct api_request *req, struct check *c)
+{
     switch (find_need(req->api, &req->user, c->confirmation->spares_provider, &c->grant)) {
     case NEEDS_ADOPTION:
         c->grant.confirmed_ms = api_now_ms(req);
-        store_grant(req);
+        store_grant(req, &c->grant);
         break;
     case NEEDS_ASKING:
-        API_STEPS(req,
-                  provider_fetch_metadata(req, c->confirmation->lane) ? take_metadata : send_token);
+        ask_provider(req, c);
         break;
     case NEEDS_LOCK:
-        lock(req, "unconfirmed");
+        lock_unconfirmed(req);
         break;
     case NEEDS_UNLOCK:
         unlock(req);
@@ -383,30 +354,34 @@ static void meet_need(struct api_request *req)
     case NEEDS_RELEASE:
         c->grant.refresh_token[0] = '\0';
         c->grant.confirmed_ms = 0;
-        store_grant(req);
+        store_grant(req, &c->grant);
         break;
     default:
         break;
     }
 }
 
-static void end(void *data)
+static void check_account(struct api_request *req, void *confirmation)
 {
-    struct confirmation *confirmation = data;
-    confirmation->done(confirmation);
-}
-
-static void begin(struct api_request *req)
-{
-    struct confirmation *confirmation = api_own(req, req->state, end);
-    struct check *c = confirmation != NULL ? api_old_state(req, sizeof(*c)) : NULL;
+    struct check *c = api_alloc(req, sizeof(*c));
     if (c == NULL || !api_find_user(req, req->name)) {
         return;
     }
     c->confirmation = confirmation;
-    API_STEPS(req, meet_need);
-    api_old_catch_up(req, VIEW_ACCOUNTS, req->name);
-    catch_up_personal(req, PRIVATE_BODY(GRANT));
+    api_start_catch_up(req, VIEW_ACCOUNTS, req->name);
+    if (!catch_up_personal(req, PRIVATE_BODY(GRANT)) || !api_find_user(req, req->name)) {
+        return;
+    }
+    if (c->confirmation->follows_doubt && req->user.sso == SSO_CONFIRMED) {
+        req->user.sso = SSO_DOUBTED;
+    }
+    meet_need(req, c);
+}
+
+static void end(void *data)
+{
+    struct confirmation *confirmation = data;
+    confirmation->done(confirmation);
 }
 
 void confirm_start(struct api *api, struct confirmation *confirmation)
@@ -417,7 +392,7 @@ void confirm_start(struct api *api, struct confirmation *confirmation)
         confirmation->done(confirmation);
         return;
     }
-    req->state = confirmation;
     text_copy(req->name, sizeof(req->name), confirmation->user);
-    api_request_start(req, begin);
+    (void)api_own(req, confirmation, end);
+    api_request_start_with(req, check_account, confirmation);
 }

@@ -65,7 +65,7 @@ int grant_read(struct api *api, const struct account_user *user, struct grant *r
     return 0;
 }
 
-void grant_write(struct api_request *req, const struct grant *grant)
+bool grant_write(struct api_request *req, const struct grant *grant)
 {
     char text[SEALED_TEXT_MAX];
     Weir__PrivateGrant m = WEIR__PRIVATE_GRANT__INIT;
@@ -80,7 +80,7 @@ void grant_write(struct api_request *req, const struct grant *grant)
     m.confirmed_ms = grant->confirmed_ms;
     m.may_stream = grant->may_stream;
     m.is_idle = grant->is_idle;
-    api_old_put_personal(req, &m.base);
+    return api_put_personal(req, &m.base);
 }
 
 json_t *grant_json(struct api_request *req)
@@ -103,13 +103,13 @@ bool grant_allows_streaming(struct api *api, const char *user)
            grant.may_stream;
 }
 
-void grant_accept(struct api_request *req, const struct sso_proof *proof)
+bool grant_accept(struct api_request *req, const struct sso_proof *proof)
 {
     struct grant grant = {0};
-    sso_rights_apply(req, proof->values);
+    sso_rights_start_apply(req, proof->values);
     if (!policy_sso_is_ready(req->node) ||
         !api_check(req, grant_read(req->api, &req->user, &grant), "log-in")) {
-        return;
+        return api_await(req, "record");
     }
     bool could_stream = grant.may_stream;
     bool is_managed = policy_sso_manages(req->node);
@@ -123,17 +123,19 @@ void grant_accept(struct api_request *req, const struct sso_proof *proof)
         grant_set_token(&grant, proof->refresh_token);
     }
     if (is_managed || grant.may_stream != could_stream) {
-        grant_write(req, &grant);
+        return grant_write(req, &grant);
     }
+    return api_await(req, "record");
 }
 
-void sso_keep_default(struct api_request *req)
+bool sso_keep_default(struct api_request *req)
 {
     Weir__PrivateSiteSetting m = WEIR__PRIVATE_SITE_SETTING__INIT;
-    if (policy_sso_manages(req->node) && policy_sso_chosen(req->node) == WEIR_ENOTFOUND) {
-        m.value = message_text(policy_sso_modes[SSO_ACCOUNTS_MANAGED]);
-        api_old_submit(req, "setting", VIEW_PRIVATE, SSO_SETTING, &m.base, 0);
+    if (!policy_sso_manages(req->node) || policy_sso_chosen(req->node) != WEIR_ENOTFOUND) {
+        return !req->answered;
     }
+    m.value = message_text(policy_sso_modes[SSO_ACCOUNTS_MANAGED]);
+    return api_submit(req, "setting", VIEW_PRIVATE, SSO_SETTING, &m.base, 0);
 }
 
 /* --- Who decides --- */
@@ -219,7 +221,7 @@ bool sso_owns_channels(struct views *views, const char *user)
     return accounts_channels_of(views, user, stop_at_first, NULL) != 0;
 }
 
-void sso_set_state(struct api_request *req, enum sso_state state)
+void sso_start_set_state(struct api_request *req, enum sso_state state)
 {
     struct account_user now;
     Weir__SsoState m = WEIR__SSO_STATE__INIT;
@@ -231,8 +233,14 @@ void sso_set_state(struct api_request *req, enum sso_state state)
     m.state = state;
     m.owns_channels = sso_owns_channels(req->views, m.user);
     if (api_require_rules(req, VIEW_ACCOUNTS, m.user, SSO_RULES)) {
-        api_old_submit(req, "account", VIEW_ACCOUNTS, m.user, &m.base, ACCEPT(NOT_FOUND));
+        api_start_submit(req, "account", VIEW_ACCOUNTS, m.user, &m.base, ACCEPT(NOT_FOUND));
     }
+}
+
+bool sso_set_state(struct api_request *req, enum sso_state state)
+{
+    sso_start_set_state(req, state);
+    return api_await(req, "record");
 }
 
 void sso_session_hash(const struct api *api, const char *session,

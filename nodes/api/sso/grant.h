@@ -24,7 +24,7 @@ void grant_set_token(struct grant *grant, const char *token);
 /* A user without a record has an empty grant. */
 int grant_read(struct api *api, const struct account_user *user, struct grant *ret_grant);
 /* For req->user, as are all functions below that take a request. */
-void grant_write(struct api_request *req, const struct grant *grant);
+bool grant_write(struct api_request *req, const struct grant *grant);
 /* For the export, without the token. */
 json_t *grant_json(struct api_request *req);
 bool grant_allows_streaming(struct api *api, const char *user);
@@ -37,10 +37,10 @@ struct sso_proof {
     int64_t confirmed_ms;
 };
 /* Stores the grant, and applies the claims. */
-void grant_accept(struct api_request *req, const struct sso_proof *proof);
-/* A step before a link is written. The first link would end the default of a site without links, so
- * this stores that default. */
-void sso_keep_default(struct api_request *req);
+bool grant_accept(struct api_request *req, const struct sso_proof *proof);
+/* Call it before a link is written. The first link would end the default of a site without
+ * links, so this stores that default. */
+bool sso_keep_default(struct api_request *req);
 
 enum sso_control {
     SSO_INDEPENDENT,
@@ -55,7 +55,8 @@ bool sso_require_password_use(struct api_request *req);
 
 /* Submits nothing if the account has that state. Only a doubt is always written, because it
  * outdates the provider's answer to a request that is under way. */
-void sso_set_state(struct api_request *req, enum sso_state state);
+bool sso_set_state(struct api_request *req, enum sso_state state);
+void sso_start_set_state(struct api_request *req, enum sso_state state);
 /* How a token names the provider's session. */
 void sso_session_hash(const struct api *api, const char *session,
                       uint8_t ret_hash[ACCOUNT_HASH_SIZE]);

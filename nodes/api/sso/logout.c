@@ -27,7 +27,6 @@ struct logout {
     char id[SEAL_HASH_SIZE]; /* of its jti */
     bool has_session;
     uint8_t session[ACCOUNT_HASH_SIZE];
-    int64_t doubted_ms;
 };
 
 static void refuse(struct api_request *req, const char *reason)
@@ -64,63 +63,54 @@ static void refuse_without_keys(struct api_request *req, const char *reason)
     api_error(req, 503, "provider", "the provider's keys can't be fetched; try again");
 }
 
-static void check_signature(struct api_request *req)
-{
-    const struct logout *l = req->state;
-    struct error err = {0};
-    if (jws_verify(l->token, req->api->oidc->keys, &err) != 0) {
-        refuse(req, err.text);
-    }
-}
-
-static void store_keys(struct api_request *req)
+static bool fetch_keys(struct api_request *req)
 {
     struct oidc *o = req->api->oidc;
-    if (req->remote_status != 200 || !json_is_array(json_object_get(req->remote, "keys"))) {
+    struct transfer_lane *lane = req->api->logout_provider;
+    struct provider_problem problem;
+    if (!provider_load_metadata(req, lane, &problem)) {
+        return false;
+    }
+    if (problem.reason != NULL) {
+        refuse_without_keys(req, problem.reason);
+        return false;
+    }
+    if (o->keys_url[0] == '\0') {
+        refuse_without_keys(req, "it names no jwks_uri with https");
+        return false;
+    }
+    struct api_fetched keys;
+    if (!api_fetch(req, api_transfer(req, lane, "%s", o->keys_url), &keys)) {
+        return false;
+    }
+    if (keys.status != 200 || !json_is_array(json_object_get(keys.json, "keys"))) {
         refuse_without_keys(req, "no keys at its jwks_uri");
-        return;
+        return false;
     }
     json_decref(o->keys);
-    o->keys = json_incref(req->remote);
+    o->keys = json_incref(keys.json);
     o->keys_ms = api_now_ms(req);
-    check_signature(req);
+    return true;
 }
 
-static void fetch_keys(struct api_request *req)
+static bool verify(struct api_request *req, const char *token)
 {
-    const char *url = req->api->oidc->keys_url;
-    if (url[0] == '\0') {
-        refuse_without_keys(req, "it names no jwks_uri with https");
-        return;
-    }
-    API_STEPS(req, store_keys);
-    api_old_fetch(req, api_transfer(req, req->api->logout_provider, "%s", url));
-}
-
-static void take_metadata(struct api_request *req)
-{
-    const char *problem = provider_take_metadata(req);
-    if (problem != NULL) {
-        refuse_without_keys(req, problem);
-    } else {
-        fetch_keys(req);
-    }
-}
-
-/* The provider may have a new key. */
-static void verify(struct api_request *req)
-{
-    const struct logout *l = req->state;
     const struct oidc *o = req->api->oidc;
     struct error err = {0};
     int64_t age_ms = api_now_ms(req) - o->keys_ms;
-    int rc = jws_verify(l->token, age_ms < KEYS_MS ? o->keys : NULL, &err);
-    if (rc == WEIR_EINVAL || (rc != 0 && age_ms < KEYS_PAUSE_MS)) {
-        refuse(req, err.text);
-    } else if (rc != 0) {
-        bool fetches = provider_fetch_metadata(req, req->api->logout_provider);
-        API_STEPS(req, fetches ? take_metadata : fetch_keys);
+    int rc = jws_verify(token, age_ms < KEYS_MS ? o->keys : NULL, &err);
+    bool may_have_new_key = rc != 0 && rc != WEIR_EINVAL && age_ms >= KEYS_PAUSE_MS;
+    if (may_have_new_key) {
+        if (!fetch_keys(req)) {
+            return false;
+        }
+        err = (struct error){0};
+        rc = jws_verify(token, o->keys, &err);
     }
+    if (rc != 0) {
+        refuse(req, err.text);
+    }
+    return !req->answered;
 }
 
 /* --- Each token counts once --- */
@@ -136,45 +126,52 @@ static Weir__Reservation use_of(struct logout *l, const char *item)
     return m;
 }
 
-static void refuse_replay(struct api_request *req)
+static bool require_unused(struct api_request *req, struct logout *l)
 {
-    const Weir__Reservation m = use_of(req->state, "again");
+    const Weir__Reservation m = use_of(l, "again");
     if (reservation_wait_ms(req->views, VIEW_ACCOUNTS, &m, api_now_ms(req)) != 0) {
         refuse(req, "it was used before");
     }
+    return !req->answered;
 }
 
 /* After its effects, so that the provider can repeat a log-out that has failed. */
-static void note_use(struct api_request *req)
+static bool note_use(struct api_request *req, struct logout *l)
 {
-    const Weir__Reservation m = use_of(req->state, "used");
-    api_old_submit(req, "log-out", VIEW_ACCOUNTS, m.subject, &m.base, ACCEPT(LIMIT));
+    const Weir__Reservation m = use_of(l, "used");
+    return api_submit(req, "log-out", VIEW_ACCOUNTS, m.subject, &m.base, ACCEPT(LIMIT));
 }
 
 /* --- Its effects --- */
 
-static void lock(struct api_request *req)
+static bool lock(struct api_request *req)
 {
     log_info("sso_locked", "user=%s reason=logout", req->user.name);
-    sso_set_state(req, SSO_LOCKED);
+    return sso_set_state(req, SSO_LOCKED);
 }
 
-static void await_provider(struct api_request *req)
+static bool is_doubted(const struct api_request *req)
 {
-    const struct logout *l = req->state;
     struct account_user now;
-    if (accounts_user(req->views, req->user.name, &now) != 0 || now.sso != SSO_DOUBTED) {
-        return;
+    return accounts_user(req->views, req->user.name, &now) == 0 && now.sso == SSO_DOUBTED;
+}
+
+/* If nobody waits for the response, the sweep ends the doubt. */
+static bool lock_unless_vouched_for(struct api_request *req)
+{
+    const int64_t doubted_ms = api_now_ms(req);
+    if (!sso_set_state(req, SSO_DOUBTED)) {
+        return false;
     }
-    if (!api_is_awaited(req)) {
-        return; /* the sweep ends the doubt */
+    while (is_doubted(req) && api_is_awaited(req)) {
+        if (api_now_ms(req) - doubted_ms >= DOUBT_MS) {
+            return lock(req);
+        }
+        if (!api_sleep(req, POLL_US)) {
+            return false;
+        }
     }
-    if (api_now_ms(req) - l->doubted_ms >= DOUBT_MS) {
-        lock(req);
-        return;
-    }
-    API_STEPS(req, await_provider);
-    api_old_sleep(req, POLL_US);
+    return true;
 }
 
 static int is_open_session(void *req, const struct account_token *token)
@@ -183,48 +180,59 @@ static int is_open_session(void *req, const struct account_token *token)
 }
 
 /* It runs after the revocations, so the last of several concurrent log-outs finds none. */
-static void lock_without_sessions(struct api_request *req)
+static bool lock_without_sessions(struct api_request *req)
 {
     int rc = accounts_tokens(req->views, req->user.name, is_open_session, req);
-    if (rc <= 0 && api_check(req, rc, "log-out")) {
-        lock(req);
+    if (!api_check(req, rc, "log-out")) {
+        return false;
     }
+    return rc > 0 || lock(req);
 }
 
 /* Also a locked one, which an answer from before the log-out would unlock. */
-static void doubt_account(struct api_request *req)
+static bool doubt_account(struct api_request *req)
 {
-    struct logout *l = req->state;
     struct grant grant;
     if (sso_control(req) == SSO_INDEPENDENT ||
         !api_check(req, grant_read(req->api, &req->user, &grant), "log-out")) {
-        return;
+        return !req->answered;
     }
     if (grant.refresh_token[0] != '\0') {
-        l->doubted_ms = api_now_ms(req);
-        API_STEPS(req, await_provider);
-        sso_set_state(req, SSO_DOUBTED);
-    } else if (req->user.sso != SSO_LOCKED) {
-        lock_without_sessions(req);
+        return lock_unless_vouched_for(req);
     }
+    return req->user.sso == SSO_LOCKED || lock_without_sessions(req);
 }
+
+struct ending {
+    struct api_request *req;
+    const uint8_t *session;
+};
 
 /* A session that names none of the provider may come from this one. */
 static int end_session(void *data, const struct account_token *token)
 {
-    struct api_request *req = data;
-    const struct logout *l = req->state;
+    const struct ending *e = data;
     bool is_of_other =
-        token->has_sso_session && memcmp(token->sso_session, l->session, sizeof(l->session)) != 0;
-    if (is_open_session(req, token) && !is_of_other) {
-        token_revoke(req, req->user.name, token->hash);
+        token->has_sso_session && memcmp(token->sso_session, e->session, ACCOUNT_HASH_SIZE) != 0;
+    if (is_open_session(e->req, token) && !is_of_other) {
+        token_start_revoke(e->req, e->req->user.name, token->hash);
     }
     return 0;
 }
 
-static int find_user(struct api_request *req)
+static bool end_sessions(struct api_request *req, const struct logout *l)
 {
-    const struct logout *l = req->state;
+    if (!l->has_session) {
+        return sessions_end(req, req->user.name, false);
+    }
+    struct ending ending = {req, l->session};
+    (void)api_check(req, accounts_tokens(req->views, req->user.name, end_session, &ending),
+                    "log-out");
+    return api_await(req, "record");
+}
+
+static int find_user(struct api_request *req, const struct logout *l)
+{
     const char *subject = provider_text(l->claims, "sub");
     char identity[IDENTITY_SIZE];
     if (subject[0] != '\0') {
@@ -236,59 +244,54 @@ static int find_user(struct api_request *req)
 }
 
 /* For a person without an account or a session, the log-out has succeeded (section 2.7). */
-static void log_out(struct api_request *req)
+static bool log_out(struct api_request *req, const struct logout *l)
 {
-    const struct logout *l = req->state;
-    int rc = find_user(req);
-    api_prepare(req, 200, json_object());
+    int rc = find_user(req, l);
     if (rc == WEIR_ENOTFOUND || !api_check(req, rc, "log-out")) {
-        return;
+        return !req->answered;
     }
     log_info("sso_logout", "user=%s", req->user.name);
-    API_STEPS(req, doubt_account);
-    if (l->has_session) {
-        (void)api_check(req, accounts_tokens(req->views, req->user.name, end_session, req),
-                        "log-out");
-    } else {
-        sessions_end(req, req->user.name, false);
-    }
+    return end_sessions(req, l) && doubt_account(req);
 }
 
-static void catch_up(struct api_request *req)
-{
-    session_catch_up(req, NULL);
-}
-
-static void post_logout(struct api_request *req)
+static bool read_logout(struct api_request *req, struct logout *l)
 {
     const struct config *config = req->node->config;
     const struct oidc_expected expected = {.issuer = config->oidc_issuer,
                                            .client = config->oidc_client,
                                            .now_s = api_now_ms(req) / 1000};
     struct error err = {0};
-    struct logout *l = api_old_state(req, sizeof(*l));
-    if (l == NULL) {
-        return;
-    }
-    if (req->api->oidc == NULL) {
-        api_error(req, 404, "not_found", "this site has no OpenID provider");
-        return;
-    }
     l->token = token_of_form(req);
     if (l->token == NULL) {
         refuse(req, "expected this field in a body of the type " FORM_TYPE);
-        return;
+        return false;
     }
     l->claims = api_own_json(req, oidc_logout_claims(l->token, &expected, &err));
     if (l->claims == NULL) {
         refuse(req, err.text);
-        return;
+        return false;
     }
     const char *session = provider_text(l->claims, "sid");
     l->has_session = session[0] != '\0';
     sso_session_hash(req->api, session, l->session);
     seal_hash(&req->api->seal, "logout", provider_text(l->claims, "jti"), l->id);
-    API_STEPS(req, verify, catch_up, refuse_replay, log_out, note_use);
+    return true;
+}
+
+static void post_logout(struct api_request *req)
+{
+    struct logout l = {0};
+    if (req->api->oidc == NULL) {
+        api_error(req, 404, "not_found", "this site has no OpenID provider");
+        return;
+    }
+    if (!read_logout(req, &l) || !verify(req, l.token) || !session_catch_up(req, NULL) ||
+        !require_unused(req, &l)) {
+        return;
+    }
+    if (log_out(req, &l) && note_use(req, &l)) {
+        api_reply(req, 200, json_object());
+    }
 }
 
 const struct endpoint api_sso_logout[] = {

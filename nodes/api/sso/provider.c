@@ -48,9 +48,10 @@ const char *provider_text(const json_t *object, const char *name)
 /* --- Metadata --- */
 
 /* Only a provider on this machine may name addresses without TLS. */
-static bool copy_url(const struct api_request *req, const char *name, char out[PROVIDER_URL_MAX])
+static bool copy_url(const struct api_request *req, const json_t *metadata, const char *name,
+                     char out[PROVIDER_URL_MAX])
 {
-    const char *url = provider_text(req->remote, name);
+    const char *url = provider_text(metadata, name);
     bool local = strncmp(req->node->config->oidc_issuer, "http:", strlen("http:")) == 0;
     bool secure =
         strncmp(url, "https://", strlen("https://")) == 0 || (local && transfer_url_is_secure(url));
@@ -81,42 +82,49 @@ static void note_scopes(struct oidc *o, const json_t *supported)
     o->has_offline_access = has(supported, "offline_access");
 }
 
-bool provider_fetch_metadata(struct api_request *req, struct transfer_lane *lane)
-{
-    const char *issuer = req->node->config->oidc_issuer;
-    if (api_now_ms(req) < req->api->oidc->until_ms) {
-        return false;
-    }
-    int n = (int)strlen(issuer);
-    api_old_fetch(
-        req, api_transfer(req, lane, "%.*s" METADATA_PLACE, n - (issuer[n - 1] == '/'), issuer));
-    return true;
-}
-
-const char *provider_take_metadata(struct api_request *req)
+/* NULL, or why it is of no use. */
+static const char *take_metadata(struct api_request *req, const json_t *metadata)
 {
     struct oidc *o = req->api->oidc;
-    const json_t *methods = json_object_get(req->remote, "token_endpoint_auth_methods_supported");
-    if (req->remote_status != 200) {
-        return "no " METADATA_PLACE;
-    }
-    if (strcmp(provider_text(req->remote, "issuer"), req->node->config->oidc_issuer) != 0) {
+    const json_t *methods = json_object_get(metadata, "token_endpoint_auth_methods_supported");
+    if (strcmp(provider_text(metadata, "issuer"), req->node->config->oidc_issuer) != 0) {
         return "it is not called oidc.issuer";
     }
-    if (!copy_url(req, "authorization_endpoint", o->authorize) ||
-        !copy_url(req, "token_endpoint", o->token)) {
+    if (!copy_url(req, metadata, "authorization_endpoint", o->authorize) ||
+        !copy_url(req, metadata, "token_endpoint", o->token)) {
         return "it names no addresses with https";
     }
-    if (!copy_url(req, "userinfo_endpoint", o->userinfo)) {
+    if (!copy_url(req, metadata, "userinfo_endpoint", o->userinfo)) {
         o->userinfo[0] = '\0';
     }
-    if (!copy_url(req, "jwks_uri", o->keys_url)) {
+    if (!copy_url(req, metadata, "jwks_uri", o->keys_url)) {
         o->keys_url[0] = '\0';
     }
-    note_scopes(o, json_object_get(req->remote, "scopes_supported"));
+    note_scopes(o, json_object_get(metadata, "scopes_supported"));
     o->posts_secret = methods != NULL && !has(methods, "client_secret_basic");
     o->until_ms = api_now_ms(req) + METADATA_MS;
     return NULL;
+}
+
+bool provider_load_metadata(struct api_request *req, struct transfer_lane *lane,
+                            struct provider_problem *ret_problem)
+{
+    const char *issuer = req->node->config->oidc_issuer;
+    *ret_problem = (struct provider_problem){0};
+    if (api_now_ms(req) < req->api->oidc->until_ms) {
+        return !req->answered;
+    }
+    int n = (int)strlen(issuer);
+    struct transfer *t =
+        api_transfer(req, lane, "%.*s" METADATA_PLACE, n - (issuer[n - 1] == '/'), issuer);
+    struct api_fetched fetched;
+    if (!api_fetch(req, t, &fetched)) {
+        return false;
+    }
+    ret_problem->status = fetched.status;
+    ret_problem->reason =
+        fetched.status == 200 ? take_metadata(req, fetched.json) : "no " METADATA_PLACE;
+    return true;
 }
 
 /* --- Tokens --- */
@@ -155,17 +163,18 @@ struct transfer *provider_token_request(struct api_request *req, struct transfer
     return t;
 }
 
-bool provider_fetch_userinfo(struct api_request *req, struct transfer_lane *lane)
+bool provider_fetch_userinfo(struct api_request *req, struct transfer_lane *lane,
+                             const json_t *tokens, struct api_fetched *ret_userinfo)
 {
     const char *url = req->api->oidc->userinfo;
-    const char *token = provider_text(req->remote, "access_token");
+    const char *token = provider_text(tokens, "access_token");
     if (url[0] == '\0' || token[0] == '\0') {
         return false;
     }
     struct transfer *t = api_transfer(req, lane, "%s", url);
-    if (t != NULL) {
-        transfer_header(t, "Authorization: Bearer %s", token);
-        api_old_fetch(req, t);
+    if (t == NULL) {
+        return false;
     }
-    return true;
+    transfer_header(t, "Authorization: Bearer %s", token);
+    return api_fetch(req, t, ret_userinfo);
 }

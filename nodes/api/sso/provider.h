@@ -20,17 +20,22 @@ struct oidc {
 int oidc_new(const struct config *config, struct oidc **ret_oidc, struct error *err);
 void oidc_free(struct oidc *oidc); /* may be NULL */
 
-/* False: this node's copy is current, so nothing is fetched. */
-bool provider_fetch_metadata(struct api_request *req, struct transfer_lane *lane);
-/* For the step after that fetch. NULL, or why the answer is of no use. */
-const char *provider_take_metadata(struct api_request *req);
+struct provider_problem {
+    const char *reason; /* why its response is of no use; NULL: there is no problem */
+    int status;         /* of HTTP, or an error */
+};
+/* Fetches the metadata, unless this node's copy is current. False: the request is answered, and
+ * there is no problem. */
+bool provider_load_metadata(struct api_request *req, struct transfer_lane *lane,
+                            struct provider_problem *ret_problem);
 
 /* A request to the token endpoint with this site's log-in, for api_fetch. NULL: it was answered. */
 struct transfer *provider_token_request(struct api_request *req, struct transfer_lane *lane,
                                         const char *grant_type);
-/* For the step after that request. False: the provider has no UserInfo endpoint, or has given no
- * access token. */
-bool provider_fetch_userinfo(struct api_request *req, struct transfer_lane *lane);
+/* `tokens` is the response to that request. False: the provider has no UserInfo endpoint or has
+ * given no access token, or the request is answered. */
+bool provider_fetch_userinfo(struct api_request *req, struct transfer_lane *lane,
+                             const json_t *tokens, struct api_fetched *ret_userinfo);
 
 /* A text in one of its answers; "": there is none. */
 const char *provider_text(const json_t *object, const char *name);

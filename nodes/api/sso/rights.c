@@ -109,7 +109,7 @@ static void set_role(struct api_request *req, const char *channel, enum account_
     m.role = message_text(account_role_name(role));
     m.by = message_text(SSO_AUTHOR);
     log_info("sso_role", "user=%s channel=%s role=%s", m.user, m.channel, m.role);
-    api_old_submit(req, "role", VIEW_ACCOUNTS, account_role_key(channel), &m.base, ACCEPT(LIMIT));
+    api_start_submit(req, "role", VIEW_ACCOUNTS, account_role_key(channel), &m.base, ACCEPT(LIMIT));
 }
 
 /* --- Groups --- */
@@ -146,8 +146,8 @@ static int set_membership(void *data, const struct account_group *group)
     m.change = belongs ? CHANGE(ADD) : CHANGE(REMOVE);
     m.users = users;
     m.n_users = 1;
-    api_old_submit(req, "group", VIEW_ACCOUNTS, account_group_key(""), &m.base,
-                   ACCEPT(LIMIT) | ACCEPT(NOT_FOUND));
+    api_start_submit(req, "group", VIEW_ACCOUNTS, account_group_key(""), &m.base,
+                     ACCEPT(LIMIT) | ACCEPT(NOT_FOUND));
     return 0;
 }
 
@@ -168,7 +168,7 @@ static void set_memberships(struct api_request *req, json_t *wanted)
     }
 }
 
-void sso_rights_apply(struct api_request *req, const json_t *values)
+void sso_rights_start_apply(struct api_request *req, const json_t *values)
 {
     const char *channel = NULL;
     const json_t *role = NULL;

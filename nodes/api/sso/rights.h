@@ -26,6 +26,6 @@ json_t *sso_claims_values(const struct sso_claims *claims, unsigned needed);
 
 /* Submits what differs for req->user. Roles that a person has given stay. `values` NULL: nothing
  * changes. */
-void sso_rights_apply(struct api_request *req, const json_t *values);
+void sso_rights_start_apply(struct api_request *req, const json_t *values);
 
 #endif
