@@ -31,22 +31,23 @@ static void reply_path(struct api_request *req)
 }
 
 /* An empty image erases the stored one. */
-static void store(struct api_request *req, enum site_image image, ProtobufCBinaryData webp)
+static void start_store(struct api_request *req, enum site_image image, ProtobufCBinaryData webp)
 {
     Weir__PrivateSiteLogo m = WEIR__PRIVATE_SITE_LOGO__INIT;
     m.webp = webp;
-    api_old_submit(req, "image", VIEW_PRIVATE, site_images[image].record, &m.base, 0);
+    api_start_submit(req, "image", VIEW_PRIVATE, site_images[image].record, &m.base, 0);
 }
 
-static void store_logo(struct api_request *req)
+/* `both` is the square logo, and then the wide one. */
+static bool store_logo(struct api_request *req, ProtobufCBinaryData both)
 {
-    const struct conversion *c = req->state;
-    size_t square = logo_square_size(c->result.data, c->result.len);
-    store(req, SITE_LOGO, (ProtobufCBinaryData){square, c->result.data});
+    size_t square = logo_square_size(both.data, both.len);
+    start_store(req, SITE_LOGO, (ProtobufCBinaryData){square, both.data});
     if (private_at_level(req->views, VIEW_RULES_15)) {
-        store(req, SITE_WIDE_LOGO,
-              (ProtobufCBinaryData){c->result.len - square, c->result.data + square});
+        start_store(req, SITE_WIDE_LOGO,
+                    (ProtobufCBinaryData){both.len - square, both.data + square});
     }
+    return api_await(req, "record");
 }
 
 static void put_logo(struct api_request *req)
@@ -54,16 +55,11 @@ static void put_logo(struct api_request *req)
     static const struct conversion_kind kind = {
         CHILD_LOGO, (size_t)2 * LOGO_RESULT_MAX,
         "this picture is too large or too narrow: up to 50 megapixels, and 10 to 1", UNREADABLE};
-    if (api_require_rules(req, VIEW_PRIVATE, "", VIEW_RULES_10)) {
-        API_STEPS(req, store_logo, reply_path);
-        conversion_start(req, &kind);
+    ProtobufCBinaryData both;
+    if (api_require_rules(req, VIEW_PRIVATE, "", VIEW_RULES_10) &&
+        conversion_start(req, &kind, &both) && store_logo(req, both)) {
+        reply_path(req);
     }
-}
-
-static void store_cover(struct api_request *req)
-{
-    const struct conversion *c = req->state;
-    store(req, SITE_COVER, c->result);
 }
 
 static void put_cover(struct api_request *req)
@@ -71,16 +67,21 @@ static void put_cover(struct api_request *req)
     static const struct conversion_kind kind = {
         CHILD_OFFLINE, ARTWORK_RESULT_MAX,
         "this picture is too large or too narrow: up to 50 megapixels, and 12 to 1", UNREADABLE};
-    if (api_require_rules(req, VIEW_PRIVATE, "", VIEW_RULES_15)) {
-        API_STEPS(req, store_cover, reply_path);
-        conversion_start(req, &kind);
+    ProtobufCBinaryData webp;
+    if (!api_require_rules(req, VIEW_PRIVATE, "", VIEW_RULES_15) ||
+        !conversion_start(req, &kind, &webp)) {
+        return;
+    }
+    start_store(req, SITE_COVER, webp);
+    if (api_await(req, "record")) {
+        reply_path(req);
     }
 }
 
-static void erase(struct api_request *req, enum site_image image)
+static void start_erase(struct api_request *req, enum site_image image)
 {
     if (api_private(req, PRIVATE_BODY(SITE_LOGO), site_images[image].record) != NULL) {
-        api_old_erase_private(req, PRIVATE_BODY(SITE_LOGO), site_images[image].record);
+        api_start_erase_private(req, PRIVATE_BODY(SITE_LOGO), site_images[image].record);
     }
 }
 
@@ -89,21 +90,16 @@ static void delete_image(struct api_request *req)
     if (!api_require_rules(req, VIEW_PRIVATE, "", VIEW_RULES_10)) {
         return;
     }
-    API_STEPS(req, reply_path);
-    erase(req, image_of(req));
+    start_erase(req, image_of(req));
     if (image_of(req) == SITE_LOGO) {
-        erase(req, SITE_WIDE_LOGO);
+        start_erase(req, SITE_WIDE_LOGO);
+    }
+    if (api_await(req, "record")) {
+        reply_path(req);
     }
 }
 
 /* --- Reading --- */
-
-static void serve_image(struct api_request *req)
-{
-    const Weir__PrivateRecord *r =
-        api_private(req, PRIVATE_BODY(SITE_LOGO), site_images[image_of(req)].record);
-    picture_reply_bytes(req, "image/webp", r != NULL ? &r->site_logo->webp : NULL);
-}
 
 /* Another node may have named an image that this one has not folded yet. Browsers would keep the
  * old image under the new URL. */
@@ -112,12 +108,16 @@ static void get_image(struct api_request *req)
     char path[SITE_IMAGE_PATH_SIZE], key[PRIVATE_KEY_MAX];
     enum site_image image = image_of(req);
     const char *version = api_query(req, "v");
-    API_STEPS(req, serve_image);
     if (version != NULL &&
         !(site_image_path(req->node, image, path) && strstr(path, version) != NULL)) {
         private_key(PRIVATE_BODY(SITE_LOGO), site_images[image].record, key);
-        api_old_catch_up(req, VIEW_PRIVATE, key);
+        if (!api_catch_up(req, VIEW_PRIVATE, key)) {
+            return;
+        }
     }
+    const Weir__PrivateRecord *r =
+        api_private(req, PRIVATE_BODY(SITE_LOGO), site_images[image].record);
+    picture_reply_bytes(req, "image/webp", r != NULL ? &r->site_logo->webp : NULL);
 }
 
 const struct endpoint api_site_images[] = {

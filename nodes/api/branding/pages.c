@@ -62,10 +62,12 @@ static void put_page(struct api_request *req)
         return;
     }
     m.value = read_text(req);
-    if (m.value != NULL && api_require_rules(req, VIEW_PRIVATE, "", VIEW_RULES_10)) {
-        log_info("site_setting", "name=%s by=%s", name, api_author(req));
-        api_prepare(req, 200, json_pack("{s:s, s:s}", "page", req->id, "text", m.value));
-        api_old_submit(req, "page", VIEW_PRIVATE, name, &m.base, 0);
+    if (m.value == NULL || !api_require_rules(req, VIEW_PRIVATE, "", VIEW_RULES_10)) {
+        return;
+    }
+    log_info("site_setting", "name=%s by=%s", name, api_author(req));
+    if (api_submit(req, "page", VIEW_PRIVATE, name, &m.base, 0)) {
+        api_reply(req, 200, json_pack("{s:s, s:s}", "page", req->id, "text", m.value));
     }
 }
 

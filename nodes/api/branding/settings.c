@@ -93,16 +93,16 @@ static bool parse_member(struct api_request *req, const char *name, struct site_
     return !req->answered;
 }
 
-static void store(struct api_request *req, const char *name, struct site_value *value)
+static void start_store(struct api_request *req, const char *name, struct site_value *value)
 {
     Weir__PrivateSiteSetting m = WEIR__PRIVATE_SITE_SETTING__INIT;
     m.value = value->text;
     log_info("site_setting", "name=%s by=%s", name, api_author(req));
-    api_old_submit(req, "setting", VIEW_PRIVATE, name, &m.base, 0);
+    api_start_submit(req, "setting", VIEW_PRIVATE, name, &m.base, 0);
 }
 
 /* Nothing is stored unless all members are valid. */
-static void change_settings(struct api_request *req)
+static bool change_settings(struct api_request *req)
 {
     struct site_value value;
     const char *name = NULL;
@@ -111,20 +111,23 @@ static void change_settings(struct api_request *req)
     json_object_foreach(req->body, name, member)
     {
         if (!parse_member(req, name, &value)) {
-            return;
+            return false;
         }
     }
     json_object_foreach(req->body, name, member)
     {
         if (parse_member(req, name, &value)) {
-            store(req, name, &value);
+            start_store(req, name, &value);
         }
     }
+    return api_await(req, "record");
 }
 
 static void put_settings(struct api_request *req)
 {
-    API_STEPS(req, api_old_await_rules, change_settings, get_settings);
+    if (api_await_rules(req) && change_settings(req)) {
+        get_settings(req);
+    }
 }
 
 const struct endpoint api_site_settings[] = {
