@@ -61,22 +61,19 @@ static Weir__ChatRecord *parse_event(struct api_request *req)
     return req->answered ? NULL : r;
 }
 
-static void write_event(struct api_request *req, void *record)
-{
-    Weir__ChatRecord *r = record;
-    r->copy->hidden = r->copy->hidden || shared_bans_refuse(req, r->room, bridge_source_actor(r));
-    api_old_submit(req, "event", VIEW_CHAT, r->room, &r->base, ACCEPT_ANY);
-}
-
 static void copy_event(struct api_request *req)
 {
     Weir__ChatRecord *r = parse_event(req);
     bool is_missing = false;
-    if (r != NULL && api_check(req, bridge_source_prepare(req->node, r, &is_missing), "room") &&
-        is_missing) {
-        shared_bans_ask_about(req, r->room, json_pack("[s]", bridge_source_actor(r)), write_event,
-                              r);
+    if (r == NULL || !api_check(req, bridge_source_prepare(req->node, r, &is_missing), "room") ||
+        !is_missing) {
+        return;
     }
+    if (!shared_bans_ask_about(req, r->room, json_pack("[s]", bridge_source_actor(r)))) {
+        return;
+    }
+    r->copy->hidden = r->copy->hidden || shared_bans_refuse(req, r->room, bridge_source_actor(r));
+    api_submit(req, "event", VIEW_CHAT, r->room, &r->base, ACCEPT_ANY);
 }
 
 const struct api_home_step home_copy_event = {
@@ -107,18 +104,10 @@ static void on_request_freed(void *raids)
     }
 }
 
-static void note_delivered(struct api_request *req)
+static void ask_home(struct api_request *req, void *raids)
 {
-    struct raids *r = req->state;
-    r->is_delivered = true;
-}
-
-static void ask_home(struct api_request *req)
-{
-    API_STEPS(req, note_delivered);
-    if (api_own(req, req->state, on_request_freed) != NULL) {
-        api_old_ask_home(req, &home_copy_event, req->name);
-    }
+    struct raids *r = raids;
+    r->is_delivered = api_ask_home(req, &home_copy_event, req->name) != NULL;
 }
 
 static json_t *event_json(struct api_request *req, const Weir__ChatRecord *event)
@@ -146,15 +135,10 @@ static void deliver(struct raids *r, const Weir__ChatRecord *event)
     }
     api_name_parse(event->room, req->name);
     req->body = api_own_json(req, event_json(req, event));
-    if (req->answered) { /* out of memory: it only ends */
-        api_request_start(req, ask_home);
-        end_event(r, false);
-        return;
-    }
-    req->state = r;
     r->is_asking = true;
     r->is_delivered = false;
-    api_request_start(req, ask_home);
+    (void)api_own(req, r, on_request_freed);
+    api_request_start_with(req, ask_home, r);
 }
 
 /* The outboxes take turns. False: none needs a pass. */

@@ -40,17 +40,11 @@ static void on_request_freed(void *screening)
 static void judge(struct api_request *req, void *screening)
 {
     struct screening *s = screening;
+    if (!shared_bans_ask_about(req, req->name, json_pack("[s, s]", s->actors[0], s->actors[1]))) {
+        return;
+    }
     for (unsigned i = 0; i < BRIDGE_ACTORS; i++) {
         s->is_banned = s->is_banned || shared_bans_refuse(req, req->name, s->actors[i]);
-    }
-}
-
-static void ask(struct api_request *req)
-{
-    struct screening *s = req->state;
-    if (api_own(req, s, on_request_freed) != NULL) {
-        shared_bans_ask_about(req, req->name, json_pack("[s, s]", s->actors[0], s->actors[1]),
-                              judge, s);
     }
 }
 
@@ -68,9 +62,9 @@ int screening_start(struct api *api, const struct bridge_event *event,
         .env = api->node->env, .end.data = s, .is_asking = true, .cb = cb, .data = data};
     memcpy(s->actors, event->actors, sizeof(s->actors));
     memcpy(req->name, event->room, sizeof(req->name));
-    req->state = s;
     *ret_screening = s;
-    api_request_start(req, ask);
+    (void)api_own(req, s, on_request_freed);
+    api_request_start_with(req, judge, s);
     return 0;
 }
 
