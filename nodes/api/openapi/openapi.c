@@ -227,29 +227,18 @@ bool openapi_print(const struct role *const *roles)
     return is_printed;
 }
 
-static bool describe_next(struct api_request *req)
-{
-    return description_extend(req->state);
-}
-
-static void describe(struct api_request *req)
-{
-    api_old_in_slices(req, describe, describe_next);
-}
-
-static void reply_description(struct api_request *req)
-{
-    const struct description *d = req->state;
-    api_reply_large(req, d->failed ? NULL : json_incref(d->root), "");
-}
-
 static void get_openapi(struct api_request *req)
 {
-    struct description *d = api_old_state(req, sizeof(*d));
-    if (d != NULL && api_begin_slices(req)) {
-        *d = description_begin(req->node->described);
-        (void)api_own_json(req, d->root);
-        API_STEPS(req, describe, reply_description);
+    if (!api_begin_slices(req)) {
+        return;
+    }
+    struct description d = description_begin(req->node->described);
+    (void)api_own_json(req, d.root);
+    while (!req->answered && description_extend(&d)) {
+        api_yield(req);
+    }
+    if (!req->answered) {
+        api_reply_large(req, d.failed ? NULL : json_incref(d.root), "");
     }
 }
 
