@@ -22,14 +22,18 @@ static int find_any(void *data, const struct statistics_broadcast *b)
     return 1;
 }
 
-void statistics_erase(struct api_request *req)
+bool statistics_erase(struct api_request *req)
 {
     Weir__StatisticsErase m = WEIR__STATISTICS_ERASE__INIT;
     m.by = api_author(req);
-    /* Only a partition with the record's level has any. */
-    int rc = statistics_broadcasts(req->views, req->name, INT64_MAX, find_any, NULL);
-    if (api_check(req, rc, "statistics") && rc == 1) {
-        API_STEPS(req, statistics_erase);
-        api_old_submit(req, "statistics", VIEW_LIFECYCLE, req->name, &m.base, 0);
+    for (;;) {
+        /* Only a partition with the record's level has any. */
+        int rc = statistics_broadcasts(req->views, req->name, INT64_MAX, find_any, NULL);
+        if (rc != 1) {
+            return api_check(req, rc, "statistics");
+        }
+        if (!api_submit(req, "statistics", VIEW_LIFECYCLE, req->name, &m.base, 0)) {
+            return false;
+        }
     }
 }

@@ -5,7 +5,6 @@
 #include "nodes/api/accounts/owned.h"
 
 int statistics_export(struct owned_list *list);
-/* A step. */
-void statistics_erase(struct api_request *req);
+bool statistics_erase(struct api_request *req);
 
 #endif

@@ -53,7 +53,7 @@ static struct statistics_page *page_new(struct api_request *req, const char *wha
     if (!api_require_rules(req, VIEW_LIFECYCLE, req->name, VIEW_RULES_10)) {
         return NULL;
     }
-    struct api_list *list = api_old_list_paged(req, what, run_stage);
+    struct api_list *list = api_list_new_paged(req, what, run_stage);
     if (list == NULL) {
         return NULL;
     }
@@ -81,8 +81,12 @@ static void get_broadcasts(struct api_request *req)
 {
     static const statistics_stage stages[] = {statistics_find_broadcasts, statistics_count_follows,
                                               statistics_broadcast_income, write_periods, NULL};
-    if (api_find_channel(req, NULL)) {
-        (void)page_new(req, "broadcasts", stages);
+    if (!api_find_channel(req, NULL)) {
+        return;
+    }
+    const struct statistics_page *page = page_new(req, "broadcasts", stages);
+    if (page != NULL) {
+        api_list_send(page->list);
     }
 }
 
@@ -99,6 +103,7 @@ static void get_months(struct api_request *req)
         const int64_t next_month = statistics_month_of(api_now_ms(req)) + 1;
         page->first_month = statistics_month_of(channel.created_ms);
         page->next = page->next < next_month ? page->next : next_month;
+        api_list_send(page->list);
     }
 }
 
