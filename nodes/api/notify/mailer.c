@@ -49,8 +49,8 @@ static void id_text(uint64_t id, char ret_text[ID_SIZE])
     (void)snprintf(ret_text, ID_SIZE, "%016" PRIx64, id);
 }
 
-void mailer_queue(struct api *api, struct api_request *req, const char *to, const char *language,
-                  const char *key, const struct mail_value *values)
+void mailer_start_queue(struct api *api, struct api_request *req, const char *to,
+                        const char *language, const char *key, const struct mail_value *values)
 {
     struct mail_words words;
     char id[ID_SIZE];
@@ -73,7 +73,7 @@ void mailer_queue(struct api *api, struct api_request *req, const char *to, cons
     m.content = (ProtobufCBinaryData){sealed.len, sealed.data};
     m.created_ms = env_wall_ms(api->node->env);
     if (req != NULL && api_check(req, bytes_error(&sealed), "mail")) {
-        api_old_submit(req, "mail", VIEW_PRIVATE, id, &m.base, 0);
+        api_start_submit(req, "mail", VIEW_PRIVATE, id, &m.base, 0);
     } else if (req == NULL && bytes_error(&sealed) == 0) {
         node_submit_detached(api->node, VIEW_PRIVATE, id, &m.base);
     }

@@ -15,9 +15,10 @@ int mailer_check(const struct config *config, struct error *err);
 int mailer_new(struct api *api, struct mailer **ret_mailer, struct error *err);
 void mailer_stop(struct mailer *mailer); /* may be NULL; the role frees it later */
 
-/* `req` waits until the mail is stored; it may be NULL. Without mail.server, nothing happens.
- * `language`, `key` and `values` are those of mail_words_make. */
-void mailer_queue(struct api *api, struct api_request *req, const char *to, const char *language,
-                  const char *key, const struct mail_value *values);
+/* Starts to store the mail, and does not wait. The next wait of `req` includes it; `req` may be
+ * NULL. Without mail.server, nothing happens. `language`, `key` and `values` are
+ * those of mail_words_make. */
+void mailer_start_queue(struct api *api, struct api_request *req, const char *to,
+                        const char *language, const char *key, const struct mail_value *values);
 
 #endif

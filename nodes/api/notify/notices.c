@@ -176,8 +176,8 @@ static void queue_mail(const struct offer *o)
     }
     const struct language language = language_of_user(api->node->views, &o->user);
     site_url(api->node, site);
-    mailer_queue(api, o->req, to, language.code, n->key,
-                 MAIL_VALUES({"name", n->name}, {"site", site}, {"path", n->path}));
+    mailer_start_queue(api, o->req, to, language.code, n->key,
+                       MAIL_VALUES({"name", n->name}, {"site", site}, {"path", n->path}));
 }
 
 static void offer_to_user(struct offer *o, const char *user)
@@ -217,7 +217,7 @@ void problem_notices_offer_to_operators(struct problem_notices *all,
     (void)accounts_roles(all->api->node->views, "", offer_to_operator, &o);
 }
 
-void problem_notices_queue(struct api_request *req, const struct problem_notice *notice,
+bool problem_notices_queue(struct api_request *req, const struct problem_notice *notice,
                            const char *user)
 {
     struct offer o = {.all = &req->api->notifier->notices, .notice = notice, .req = req};
@@ -226,6 +226,7 @@ void problem_notices_queue(struct api_request *req, const struct problem_notice 
     } else {
         (void)api_check(req, accounts_roles(req->views, "", offer_to_operator, &o), "operators");
     }
+    return api_await(req, "record");
 }
 
 void problem_notices_init(struct problem_notices *all, struct api *api)

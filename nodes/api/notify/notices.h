@@ -31,7 +31,7 @@ void problem_notices_offer_to_operators(struct problem_notices *all,
                                         const struct problem_notice *notice);
 /* For a notice that is not repeated: the request waits until its mails are in the log. `user` NULL:
  * all operators. */
-void problem_notices_queue(struct api_request *req, const struct problem_notice *notice,
+bool problem_notices_queue(struct api_request *req, const struct problem_notice *notice,
                            const char *user);
 
 #endif

@@ -27,8 +27,9 @@ static void put_notifications(struct api_request *req)
     (void)api_check(req, notify_settings(req->views, req->who.user, &s), "notifications");
     m.no_push = !api_flag(req, "live_push", s.push);
     m.mail = api_flag(req, "live_email", s.mail);
-    api_prepare(req, 200, json_pack("{s:b, s:b}", "live_push", !m.no_push, "live_email", m.mail));
-    api_old_submit(req, "notifications", VIEW_PRIVATE, req->who.user, &m.base, 0);
+    if (api_submit(req, "notifications", VIEW_PRIVATE, req->who.user, &m.base, 0)) {
+        api_reply(req, 200, json_pack("{s:b, s:b}", "live_push", !m.no_push, "live_email", m.mail));
+    }
 }
 
 /* --- Devices --- */
@@ -69,44 +70,48 @@ static bool is_same(const struct notify_device *a, const struct notify_device *b
            memcmp(&a->keys, &b->keys, sizeof(a->keys)) == 0;
 }
 
-static void store_device(struct api_request *req)
+/* Sets d->created_ms. */
+static bool store_device(struct api_request *req, struct notify_device *d)
 {
-    notify_device_put(req, req->state);
+    struct notify_device old;
+    int rc = notify_device(req->api, req->who.user, d->id, &old);
+    if (rc == 0) {
+        d->created_ms = old.created_ms;
+        return is_same(d, &old) || notify_device_put(req, d);
+    }
+    if (rc != WEIR_ENOTFOUND) {
+        return api_check(req, rc, "device");
+    }
+    d->created_ms = api_now_ms(req);
+    const json_t *present = api_own_json(req, notify_devices(req->api, req->who.user));
+    return api_limit_count(req, LIMIT_DEVICES, req->who.user, d->id, present, NOTIFY_DEVICES_MAX) &&
+           notify_device_put(req, d);
 }
 
 static void post_push(struct api_request *req)
 {
-    struct notify_device *d = api_old_state(req, sizeof(*d)), old;
+    struct notify_device *d = api_alloc(req, sizeof(*d));
     if (d == NULL) {
         return;
     }
     parse_device(req, d);
-    if (!api_find_self(req)) {
-        return;
-    }
-    int rc = notify_device(req->api, req->who.user, d->id, &old);
-    if (rc != WEIR_ENOTFOUND) {
-        (void)api_check(req, rc, "device");
-    } else {
-        const json_t *present = api_own_json(req, notify_devices(req->api, req->who.user));
-        api_old_limit_count(req, LIMIT_DEVICES, req->who.user, d->id, present, NOTIFY_DEVICES_MAX);
-    }
-    d->created_ms = rc == 0 ? old.created_ms : api_now_ms(req);
-    api_prepare(req, 200,
-                json_pack("{s:s, s:s, s:I}", "id", d->id, "name", d->name, "created_ms",
-                          (json_int_t)d->created_ms));
-    if (rc != 0 || !is_same(d, &old)) {
-        API_STEPS(req, store_device);
+    if (api_find_self(req) && store_device(req, d)) {
+        api_reply(req, 200,
+                  json_pack("{s:s, s:s, s:I}", "id", d->id, "name", d->name, "created_ms",
+                            (json_int_t)d->created_ms));
     }
 }
 
 static void delete_push(struct api_request *req)
 {
     struct notify_device d;
-    if (api_check(req, notify_device(req->api, req->who.user, req->id, &d), "device")) {
-        api_prepare(req, 200, json_pack("{s:s}", "deleted", d.id));
-        notify_device_erase(req, req->who.user, d.id);
-        api_old_limit_release(req, LIMIT_DEVICES, req->who.user, d.id);
+    if (!api_check(req, notify_device(req->api, req->who.user, req->id, &d), "device")) {
+        return;
+    }
+    notify_device_start_erase(req, req->who.user, d.id);
+    api_start_limit_release(req, LIMIT_DEVICES, req->who.user, d.id);
+    if (api_await(req, "record")) {
+        api_reply(req, 200, json_pack("{s:s}", "deleted", d.id));
     }
 }
 

@@ -10,18 +10,15 @@ void unsubscribe_url(struct api *api, const char *user, char ret_url[LINK_URL_MA
     link_make_at(api, "api", PURPOSE, user, "", MINUTES, ret_url);
 }
 
-static void stop_mails(struct api_request *req)
+static bool stop_mails(struct api_request *req)
 {
     struct notify_settings settings = {0};
     Weir__PrivateNotify m = WEIR__PRIVATE_NOTIFY__INIT;
     if (!api_check(req, notify_settings(req->views, req->name, &settings), "notifications")) {
-        return;
+        return false;
     }
     m.no_push = !settings.push;
-    api_prepare(req, 200, json_pack("{s:b}", "live_email", false));
-    if (settings.mail) {
-        api_old_submit(req, "notifications", VIEW_PRIVATE, req->name, &m.base, 0);
-    }
+    return !settings.mail || api_submit(req, "notifications", VIEW_PRIVATE, req->name, &m.base, 0);
 }
 
 static void post_unsubscribe(struct api_request *req)
@@ -31,8 +28,9 @@ static void post_unsubscribe(struct api_request *req)
         api_error(req, 400, "link", "this link is wrong or has expired");
         return;
     }
-    API_STEPS(req, stop_mails);
-    api_old_catch_up(req, VIEW_PRIVATE, NULL);
+    if (api_catch_up(req, VIEW_PRIVATE, NULL) && stop_mails(req)) {
+        api_reply(req, 200, json_pack("{s:b}", "live_email", false));
+    }
 }
 
 /* Mail filters open links, so this changes nothing. */

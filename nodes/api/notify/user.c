@@ -137,7 +137,7 @@ const char *notify_split(const char *name, char ret_user[NAME_LEN_MAX + 1])
 
 /* --- Writing devices. One record without the other is a device that nobody has --- */
 
-void notify_device_put(struct api_request *req, const struct notify_device *device)
+bool notify_device_put(struct api_request *req, const struct notify_device *device)
 {
     char point[2 * PUSH_POINT_SIZE], auth[2 * PUSH_AUTH_SIZE], code[SEAL_CODE_SIZE],
         name[PRIVATE_NAME_MAX + 1];
@@ -154,37 +154,39 @@ void notify_device_put(struct api_request *req, const struct notify_device *devi
     (void)api_check(req, bytes_error(&sealed), "device");
     m.created_ms = device->created_ms;
     m.content = (ProtobufCBinaryData){sealed.len, sealed.data};
-    api_old_submit(req, "device", VIEW_PRIVATE, name, &m.base, 0);
+    api_start_submit(req, "device", VIEW_PRIVATE, name, &m.base, 0);
     bytes_close(&sealed);
     seal_code(&req->api->seal, "device", req->who.user, code);
     m.content = (ProtobufCBinaryData){strlen(code), (uint8_t *)code};
-    api_old_submit(req, "device", VIEW_PRIVATE, device->id, &m.base, 0);
+    api_start_submit(req, "device", VIEW_PRIVATE, device->id, &m.base, 0);
+    return api_await(req, "record");
 }
 
-void notify_device_erase(struct api_request *req, const char *user, const char *id)
+void notify_device_start_erase(struct api_request *req, const char *user, const char *id)
 {
     char name[PRIVATE_NAME_MAX + 1];
     (void)snprintf(name, sizeof(name), "%s.%s", user, id);
     if (notify_device_belongs(req->api, user, id)) {
-        api_old_erase_private(req, PRIVATE_BODY(DEVICE), id);
+        api_start_erase_private(req, PRIVATE_BODY(DEVICE), id);
     }
-    api_old_erase_private(req, PRIVATE_BODY(DEVICE), name);
+    api_start_erase_private(req, PRIVATE_BODY(DEVICE), name);
 }
 
 static int erase_one(void *data, const Weir__PrivateRecord *record)
 {
     char user[NAME_LEN_MAX + 1];
     const char *id = notify_split(record->name, user);
-    notify_device_erase(data, user, id);
+    notify_device_start_erase(data, user, id);
     return 0;
 }
 
-void notify_erase(struct api_request *req)
+bool notify_erase(struct api_request *req)
 {
     (void)api_check(
         req, private_each_of(req->views, PRIVATE_BODY(DEVICE), req->user.name, erase_one, req),
         "devices");
     if (api_private(req, PRIVATE_BODY(NOTIFY), req->user.name) != NULL) {
-        api_old_erase_private(req, PRIVATE_BODY(NOTIFY), req->user.name);
+        api_start_erase_private(req, PRIVATE_BODY(NOTIFY), req->user.name);
     }
+    return api_await(req, "record");
 }

@@ -32,14 +32,14 @@ bool notify_device_belongs(struct api *api, const char *user, const char *id);
 int notify_device(struct api *api, const char *user, const char *id,
                   struct notify_device *ret_device);
 /* Of the request's user, who becomes the only one with this browser. */
-void notify_device_put(struct api_request *req, const struct notify_device *device);
-void notify_device_erase(struct api_request *req, const char *user, const char *id);
+bool notify_device_put(struct api_request *req, const struct notify_device *device);
+void notify_device_start_erase(struct api_request *req, const char *user, const char *id);
 /* USER.ID: returns ID; USER: returns "". */
 const char *notify_split(const char *name, char ret_user[NAME_LEN_MAX + 1]);
 /* Members id, name and created_ms of each device. NULL: out of memory, or the store failed. */
 json_t *notify_devices(struct api *api, const char *user);
 
-/* A step: erases the settings and devices of req->user. */
-void notify_erase(struct api_request *req);
+/* Erases the settings and devices of req->user. */
+bool notify_erase(struct api_request *req);
 
 #endif
