@@ -27,68 +27,68 @@ static Weir__BroadcastEnd end_of(const struct lifecycle_channel *live)
     return m;
 }
 
-static void end_at_once(struct api_request *req, const struct lifecycle_channel *live)
+static bool end_at_once(struct api_request *req, const struct lifecycle_channel *live)
 {
     const Weir__BroadcastEnd m = end_of(live);
-    api_old_submit(req, "broadcast", VIEW_LIFECYCLE, req->name, &m.base,
-                   ACCEPT(FENCED) | ACCEPT(NOT_FOUND));
+    return api_submit(req, "broadcast", VIEW_LIFECYCLE, req->name, &m.base,
+                      ACCEPT(FENCED) | ACCEPT(NOT_FOUND));
 }
 
-/* A takedown must not wait for the disks, even if the recording loses its end. */
-static void end_if_unsettled(struct api_request *req)
-{
-    const struct lifecycle_channel *live = lifecycle_live(req->views, req->name);
-    if (req->verdict == VERDICT_JOURNAL_OPEN && live != NULL) {
-        end_at_once(req, live);
-    }
-}
-
-static void submit_waiting_end(struct api_request *req, const struct lifecycle_channel *live,
-                               api_step next)
+static bool submit_waiting_end(struct api_request *req, const struct lifecycle_channel *live)
 {
     Weir__BroadcastEnd m = end_of(live);
     m.waits_for_journal = true;
-    API_STEPS(req, next);
-    api_old_submit_settling(req, &m.base,
-                            ACCEPT(FENCED) | ACCEPT(NOT_FOUND) | ACCEPT(JOURNAL_OPEN));
+    return api_submit_settling(req, &m.base,
+                               ACCEPT(FENCED) | ACCEPT(NOT_FOUND) | ACCEPT(JOURNAL_OPEN));
 }
 
-static void submit_end(struct api_request *req, const struct lifecycle_channel *live)
+/* A takedown must not wait for the disks, even if the recording loses its end. */
+static bool submit_end(struct api_request *req, const struct lifecycle_channel *live)
 {
     if (!views_support(req->views, VIEW_LIFECYCLE, req->name, VIEW_RULES_15)) {
-        end_at_once(req, live);
-        return;
+        return end_at_once(req, live);
     }
-    submit_waiting_end(req, live, end_if_unsettled);
+    if (!submit_waiting_end(req, live)) {
+        return false;
+    }
+    live = lifecycle_live(req->views, req->name);
+    if (req->verdict == VERDICT_JOURNAL_OPEN && live != NULL) {
+        return end_at_once(req, live);
+    }
+    return true;
 }
 
 /* With pending parts, a journal closes without the disks. So this end never discards video. */
-static void repeat_if_unsettled(struct api_request *req)
+static bool end_when_settled(struct api_request *req, const struct lifecycle_channel *live)
 {
-    const struct lifecycle_channel *live = lifecycle_live(req->views, req->name);
-    unsigned *n_tries = req->state;
-    if (req->verdict != VERDICT_JOURNAL_OPEN || live == NULL) {
-        return;
+    for (unsigned i = 0; i < END_TRIES; i++) {
+        if (!submit_waiting_end(req, live)) {
+            return false;
+        }
+        live = lifecycle_live(req->views, req->name);
+        if (req->verdict != VERDICT_JOURNAL_OPEN || live == NULL) {
+            return true;
+        }
     }
-    if (++*n_tries < END_TRIES) {
-        submit_waiting_end(req, live, repeat_if_unsettled);
-    } else {
-        api_error(req, 503, "unavailable", "the broadcast can't be ended now; try again");
+    api_error(req, 503, "unavailable", "the broadcast can't be ended now; try again");
+    return false;
+}
+
+static bool end_on_request(struct api_request *req, const struct lifecycle_channel *live)
+{
+    if (fault_on("end_discards_backlog")) {
+        return end_at_once(req, live);
     }
+    if (!views_support(req->views, VIEW_LIFECYCLE, req->name, PENDING_RULES)) {
+        return submit_end(req, live);
+    }
+    return end_when_settled(req, live);
 }
 
 static void answer_not_live(struct api_request *req)
 {
-    api_error(req, 404, "not_found", "%s is not live", req->name);
-}
-
-static void check_ended(struct api_request *req)
-{
-    if (req->verdict == VERDICT_FENCED) {
-        api_error(req, 409, "fenced", "%s has been taken over by another encoder; try again",
-                  req->name);
-    } else if (req->verdict == VERDICT_NOT_FOUND) {
-        API_STEPS(req, encoder_hold_repair, answer_not_live);
+    if (encoder_hold_repair(req)) {
+        api_error(req, 404, "not_found", "%s is not live", req->name);
     }
 }
 
@@ -101,32 +101,33 @@ static void post_end(struct api_request *req)
     }
     const struct lifecycle_channel *live = lifecycle_live(req->views, req->name);
     if (live == NULL) {
-        API_STEPS(req, encoder_hold_repair, answer_not_live);
+        answer_not_live(req);
         return;
     }
-    api_prepare(req, 200,
-                json_pack("{s:s, s:o, s:o*}", "channel", req->name, "broadcast",
-                          json_sprintf("%016" PRIx64, live->broadcast.id), "hold",
-                          holds ? NULL : json_false()));
-    API_STEPS(req, check_ended, encoder_hold_set);
     (void)snprintf(req->id, sizeof(req->id), "%016" PRIx64, live->broadcast.id);
-    staff_record(req, "end_broadcast", "", req->name, req->id);
-    if (fault_on("end_discards_backlog")) {
-        end_at_once(req, live);
-    } else if (!views_support(req->views, VIEW_LIFECYCLE, req->name, PENDING_RULES)) {
-        submit_end(req, live);
-    } else if (api_old_state(req, sizeof(unsigned)) != NULL) {
-        submit_waiting_end(req, live, repeat_if_unsettled);
+    staff_start_record(req, "end_broadcast", "", req->name, req->id);
+    if (!end_on_request(req, live)) {
+        return;
+    }
+    if (req->verdict == VERDICT_FENCED) {
+        api_error(req, 409, "fenced", "%s has been taken over by another encoder; try again",
+                  req->name);
+    } else if (req->verdict == VERDICT_NOT_FOUND) {
+        answer_not_live(req);
+    } else if (encoder_hold_set(req)) {
+        api_reply(req, 200,
+                  json_pack("{s:s, s:s, s:o*}", "channel", req->name, "broadcast", req->id, "hold",
+                            holds ? NULL : json_false()));
     }
 }
 
-void channel_end_broadcast(struct api_request *req)
+bool channel_end_broadcast(struct api_request *req)
 {
     const struct lifecycle_channel *live = lifecycle_live(req->views, req->name);
-    if (live != NULL) {
-        API_STEPS(req, channel_end_broadcast);
-        submit_end(req, live);
+    while (live != NULL && submit_end(req, live)) {
+        live = lifecycle_live(req->views, req->name);
     }
+    return !req->answered;
 }
 
 struct disconnection {
@@ -135,9 +136,8 @@ struct disconnection {
 
 static void on_disconnected(void *data, uint32_t node_id, int rc, const void *reply)
 {
-    const struct api_request *req = data;
+    struct disconnection *d = data;
     const Weir__EncoderDisconnectReply *m = reply;
-    struct disconnection *d = req->state;
     (void)node_id;
     if (rc == 0) {
         d->n_encoders += m->encoders;
@@ -146,27 +146,22 @@ static void on_disconnected(void *data, uint32_t node_id, int rc, const void *re
     }
 }
 
-static void answer_disconnected(struct api_request *req)
-{
-    const struct disconnection *d = req->state;
-    api_reply(req, 200,
-              json_pack("{s:s, s:i, s:i}", "channel", req->name, "encoders", (int)d->n_encoders,
-                        "unreached_nodes", (int)d->n_unreached));
-}
-
 /* It must work without a quorum, so it writes no record. */
 static void post_disconnect(struct api_request *req)
 {
     Weir__EncoderDisconnectRequest m = WEIR__ENCODER_DISCONNECT_REQUEST__INIT;
-    if (!api_find_channel(req, NULL) || api_old_state(req, sizeof(struct disconnection)) == NULL) {
+    struct disconnection d = {0};
+    const struct fanout_events events = {.data = &d, .each = on_disconnected};
+    m.channel = req->name;
+    if (!api_find_channel(req, NULL) || !api_fanout(req, &m.base, events)) {
         return;
     }
-    m.channel = req->name;
-    API_STEPS(req, answer_disconnected);
-    api_old_fanout(req, &m.base, (struct fanout_events){.each = on_disconnected});
+    api_reply(req, 200,
+              json_pack("{s:s, s:i, s:i}", "channel", req->name, "encoders", (int)d.n_encoders,
+                        "unreached_nodes", (int)d.n_unreached));
 }
 
-static void submit_deletion(struct api_request *req, uint64_t id, bool keeps_reruns)
+static bool submit_deletion(struct api_request *req, uint64_t id, bool keeps_reruns)
 {
     Weir__BroadcastDelete m = WEIR__BROADCAST_DELETE__INIT;
     m.broadcast_id = id;
@@ -174,7 +169,7 @@ static void submit_deletion(struct api_request *req, uint64_t id, bool keeps_rer
     m.has_expired = keeps_reruns;
     (void)api_require_rules(req, VIEW_LIFECYCLE, req->name, VIEW_RULES_2);
     /* NOT_FOUND: a concurrent request deleted it first. */
-    api_old_submit(req, "broadcast", VIEW_LIFECYCLE, req->name, &m.base, ACCEPT(NOT_FOUND));
+    return api_submit(req, "broadcast", VIEW_LIFECYCLE, req->name, &m.base, ACCEPT(NOT_FOUND));
 }
 
 static void delete_broadcast(struct api_request *req)
@@ -199,7 +194,7 @@ static void delete_broadcast(struct api_request *req)
         (void)recording_add_copies(response, req->views, req->name, &r.broadcast);
     }
     api_prepare(req, 200, response);
-    staff_record(req, "remove_broadcast", "", req->name, req->id);
+    staff_start_record(req, "remove_broadcast", "", req->name, req->id);
     submit_deletion(req, id, keeps_reruns);
 }
 
@@ -220,20 +215,25 @@ int channel_newest_broadcast(const struct api_request *req, struct lifecycle_bro
     return lifecycle_broadcasts_with_trash(req->views, req->name, take_first_streamed, ret);
 }
 
-void channel_erase_broadcasts(struct api_request *req)
+/* Ends the running broadcast, or else deletes one. False: none is left, or it was answered. */
+static bool erase_next(struct api_request *req)
 {
     const struct lifecycle_channel *live = lifecycle_live(req->views, req->name);
     struct lifecycle_broadcast b = {0};
     if (live != NULL) {
-        API_STEPS(req, channel_erase_broadcasts);
-        submit_end(req, live);
-    } else if (api_check(req,
-                         lifecycle_broadcasts_with_trash(req->views, req->name, take_first, &b),
-                         "broadcasts") &&
-               b.id != 0) {
-        API_STEPS(req, channel_erase_broadcasts);
-        submit_deletion(req, b.id, false);
+        return submit_end(req, live);
     }
+    const int rc = lifecycle_broadcasts_with_trash(req->views, req->name, take_first, &b);
+    return api_check(req, rc, "broadcasts") && b.id != 0 && submit_deletion(req, b.id, false);
+}
+
+bool channel_erase_broadcasts(struct api_request *req)
+{
+    bool has_erased = true;
+    while (has_erased) {
+        has_erased = erase_next(req);
+    }
+    return !req->answered;
 }
 
 const struct endpoint api_broadcasts[] = {

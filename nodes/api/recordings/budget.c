@@ -1,8 +1,6 @@
 #include "nodes/api/recordings/budget.h"
 
-#include <assert.h>
 #include <inttypes.h>
-#include <stdlib.h>
 #include <sys/param.h>
 
 #include "nodes/api/lock.h"
@@ -17,71 +15,54 @@
 #define FREE_CUE_BYTES  256 /* what a screen shows is never refused */
 #define CUES_PER_CHARGE 32
 
-struct api_budget {
+struct budget {
+    struct api_request *req;
     struct storage_question question;
     struct storage_subject subject;
     int64_t bytes, log_bytes_max;
-    struct storage_measurement *measurement;
     struct storage_report report;
 };
 
-static void release(void *data)
-{
-    struct api_budget *b = data;
-    storage_measure_cancel(&b->measurement);
-    free(b);
-}
-
 static void on_measured(void *data, const struct storage_report *report)
 {
-    struct api_request *req = data;
-    req->budget->report = *report;
-    api_wake(req);
+    struct budget *b = data;
+    b->report = *report;
+    api_wake(b->req);
 }
 
 /* With `user` NULL, it is about the channel NAME. False: the request was answered. */
 static bool begin(struct api_request *req, enum storage_purpose purpose, const char *user,
-                  int64_t bytes)
+                  int64_t bytes, struct budget *ret_budget)
 {
     struct account_channel channel;
-    assert(req->budget == NULL);
     if (req->answered || (user == NULL && !api_find_channel(req, &channel))) {
         return false;
     }
-    struct api_budget *b = api_own(req, calloc(1, sizeof(*b)), release);
-    if (b == NULL) {
-        (void)api_check(req, WEIR_ENOMEM, "storage");
+    *ret_budget = (struct budget){.req = req,
+                                  .question = {purpose, user == NULL ? req->name : NULL, user,
+                                               on_measured, ret_budget, bytes},
+                                  .bytes = bytes};
+    const char *payer = user != NULL ? user : channel.owner;
+    return api_check(req, storage_subject_of(req->views, payer, &ret_budget->subject), "user");
+}
+
+/* Sets the report, whose arrival ends the sleep. */
+static bool measure(struct api_request *req, struct budget *b)
+{
+    struct storage_measurement *measurement = NULL;
+    if (!api_check(req, storage_measure(req->node, &b->question, &measurement), "storage")) {
         return false;
     }
-    req->budget = b;
-    b->bytes = bytes;
-    b->question = (struct storage_question){
-        purpose, user == NULL ? req->name : NULL, user, on_measured, req, bytes};
-    const char *payer = user != NULL ? user : channel.owner;
-    return api_check(req, storage_subject_of(req->views, payer, &b->subject), "user");
-}
-
-static void require_report(struct api_request *req)
-{
-    if (req->budget->measurement != NULL) {
-        storage_measure_cancel(&req->budget->measurement);
-        (void)api_check(req, WEIR_EUNAVAILABLE, "storage");
-    }
-}
-
-static void measure(struct api_request *req)
-{
-    struct api_budget *b = req->budget;
-    if (api_check(req, storage_measure(req->node, &b->question, &b->measurement), "storage")) {
-        API_STEPS(req, require_report);
-        api_old_sleep(req, MEASURE_US);
-    }
+    api_sleep(req, MEASURE_US);
+    const bool has_report = measurement == NULL;
+    storage_measure_cancel(&measurement);
+    return api_check(req, has_report ? 0 : WEIR_EUNAVAILABLE, "storage");
 }
 
 /* --- Uploads --- */
 
 /* A partition without homes stops no upload elsewhere. The conversion checks again. */
-static void require_room(struct api_request *req)
+static bool require_room(struct api_request *req, struct budget *b)
 {
     static const struct {
         const char *code, *remedy;
@@ -92,7 +73,9 @@ static void require_room(struct api_request *req)
         [STORAGE_SITE] = {"site_full", "delete recordings, or ask the operator (media.retain_gib)"},
         [STORAGE_DISK] = {"disk_space", "finish other uploads, or ask the operator"},
     };
-    const struct api_budget *b = req->budget;
+    if (!measure(req, b)) {
+        return false;
+    }
     const struct storage_room room = storage_room(&b->report);
     if (b->bytes > room.bytes) {
         api_error(req, 413, refusals[room.limit].code,
@@ -100,133 +83,125 @@ static void require_room(struct api_request *req)
                   howmany(b->bytes, MIB), storage_limit_name(room.limit), MAX(room.bytes, 0) / MIB,
                   refusals[room.limit].remedy);
     }
+    return !req->answered;
 }
 
-static bool is_tight(const struct api_budget *b, enum storage_limit limit)
+static bool is_tight(const struct budget *b, enum storage_limit limit)
 {
     return b->bytes > storage_room_within(&b->report, limit) / SMALL_PART;
 }
 
-static void lock_site_if_tight(struct api_request *req)
+bool budget_admit_upload(struct api_request *req, uint64_t length)
 {
-    if (is_tight(req->budget, STORAGE_SITE) || is_tight(req->budget, STORAGE_DISK)) {
-        api_old_lock(req, "new_upload", "site");
+    struct budget b;
+    if (!begin(req, STORAGE_FOR_UPLOAD, NULL, (int64_t)length, &b) || !require_room(req, &b)) {
+        return false;
     }
-}
-
-/* Parallel requests would all find the same room. So they measure again, one after another. The
- * account's lock comes first, so that only one of its requests competes for the site's. */
-static void take_turn_if_tight(struct api_request *req)
-{
-    const struct api_budget *b = req->budget;
-    if (is_tight(b, STORAGE_ACCOUNT) || is_tight(b, STORAGE_SITE) || is_tight(b, STORAGE_DISK)) {
-        API_STEPS(req, lock_site_if_tight, measure, require_room);
-        api_old_lock(req, "new_upload", b->subject.text);
+    const bool is_site_tight = is_tight(&b, STORAGE_SITE) || is_tight(&b, STORAGE_DISK);
+    if (!is_site_tight && !is_tight(&b, STORAGE_ACCOUNT)) {
+        return true;
     }
-}
-
-void budget_admit_upload(struct api_request *req, uint64_t length)
-{
-    if (begin(req, STORAGE_FOR_UPLOAD, NULL, (int64_t)length)) {
-        API_STEPS(req, measure, require_room, take_turn_if_tight);
+    /* Parallel requests would all find the same room. So they measure again, one after another. The
+     * account's lock comes first, so that only one of its requests competes for the site's. */
+    if (!api_lock(req, "new_upload", b.subject.text)) {
+        return false;
     }
+    if (is_site_tight && !api_lock(req, "new_upload", "site")) {
+        return false;
+    }
+    return require_room(req, &b);
 }
 
 /* --- The log --- */
 
 /* What this node can refuse by itself leaves no record. */
-static bool may_fit_log(const struct api_request *req)
+static bool may_fit_log(const struct api_request *req, const struct budget *b)
 {
-    const struct api_budget *b = req->budget;
     return storage_logged(req->node, &b->subject) + b->bytes <= b->log_bytes_max;
 }
 
-static void submit_charge(struct api_request *req)
+/* The verdict LIMIT says that the bytes don't fit. */
+static bool submit_charge(struct api_request *req, const struct budget *b)
 {
-    const struct api_budget *b = req->budget;
     const Weir__Reservation m =
         storage_log_record(req->node, &b->subject, b->bytes, b->log_bytes_max);
     req->verdict = VERDICT_LIMIT;
-    if (may_fit_log(req)) {
-        api_old_submit(req, "storage", VIEW_ACCOUNTS, m.subject, &m.base, ACCEPT(LIMIT));
+    if (!may_fit_log(req, b)) {
+        return true;
     }
+    return api_submit(req, "storage", VIEW_ACCOUNTS, m.subject, &m.base, ACCEPT(LIMIT));
 }
 
-static void refuse_for_log(struct api_request *req)
+static void refuse_for_log(struct api_request *req, const struct budget *b)
 {
     api_error(req, 413, "log_full",
               "this account can store %" PRId64
               " MiB of captions and pictures in a week; try again in a few days",
-              req->budget->log_bytes_max / MIB);
-}
-
-static void require_charged(struct api_request *req)
-{
-    if (req->verdict == VERDICT_LIMIT) {
-        refuse_for_log(req);
-    }
-}
-
-static void raise_allowance(struct api_request *req)
-{
-    struct api_budget *b = req->budget;
-    b->log_bytes_max = storage_log_allowance(req->node, b->question.channel,
-                                             b->report.logged + storage_room(&b->report).bytes);
-}
-
-static void measure_if_refused(struct api_request *req)
-{
-    if (req->verdict == VERDICT_LIMIT) {
-        API_STEPS(req, measure, raise_allowance, submit_charge, require_charged);
-    }
+              b->log_bytes_max / MIB);
 }
 
 /* False: nothing is counted. The cluster secret has no limits. */
-static bool begin_charge(struct api_request *req, size_t bytes)
+static bool begin_charge(struct api_request *req, size_t bytes, struct budget *ret_budget)
 {
     const char *user = req->name[0] == '\0' ? req->who.user : NULL;
-    return req->who.user[0] != '\0' && begin(req, STORAGE_FOR_LOG, user, (int64_t)bytes) &&
-           views_support(req->views, VIEW_ACCOUNTS, req->budget->subject.text,
+    return req->who.user[0] != '\0' &&
+           begin(req, STORAGE_FOR_LOG, user, (int64_t)bytes, ret_budget) &&
+           views_support(req->views, VIEW_ACCOUNTS, ret_budget->subject.text,
                          RESERVATION_AMOUNT_RULES);
 }
 
-void budget_charge_log(struct api_request *req, size_t bytes)
+/* Most charges fit the least allowance, which needs no measurement. */
+bool budget_charge_log(struct api_request *req, size_t bytes)
 {
-    if (begin_charge(req, bytes)) {
-        req->budget->log_bytes_max = STORAGE_LOG_BYTES_MIN;
-        API_STEPS(req, submit_charge, measure_if_refused);
+    struct budget b;
+    if (!begin_charge(req, bytes, &b)) {
+        return !req->answered;
     }
+    b.log_bytes_max = STORAGE_LOG_BYTES_MIN;
+    if (!submit_charge(req, &b)) {
+        return false;
+    }
+    if (req->verdict != VERDICT_LIMIT) {
+        return true;
+    }
+    if (!measure(req, &b)) {
+        return false;
+    }
+    b.log_bytes_max = storage_log_allowance(req->node, b.question.channel,
+                                            b.report.logged + storage_room(&b.report).bytes);
+    if (submit_charge(req, &b) && req->verdict == VERDICT_LIMIT) {
+        refuse_for_log(req, &b);
+    }
+    return !req->answered;
 }
 
-void budget_charge_text(struct api_request *req, size_t bytes)
+bool budget_charge_text(struct api_request *req, size_t bytes)
 {
-    if (bytes > FREE_TEXT_BYTES) {
-        budget_charge_log(req, bytes);
-    }
+    return bytes > FREE_TEXT_BYTES ? budget_charge_log(req, bytes) : !req->answered;
 }
 
 /* A record for each cue would reach all nodes. So a random one pays for the others. */
 void budget_charge_cue(struct api_request *req, size_t bytes)
 {
-    if (bytes <= FREE_CUE_BYTES || !begin_charge(req, (bytes - FREE_CUE_BYTES) * CUES_PER_CHARGE)) {
+    struct budget b;
+    if (bytes <= FREE_CUE_BYTES ||
+        !begin_charge(req, (bytes - FREE_CUE_BYTES) * CUES_PER_CHARGE, &b)) {
         return;
     }
-    struct api_budget *b = req->budget;
-    b->log_bytes_max = storage_log_allowance(req->node, b->question.channel, STORAGE_UNLIMITED);
-    if (!may_fit_log(req)) {
-        refuse_for_log(req);
+    b.log_bytes_max = storage_log_allowance(req->node, b.question.channel, STORAGE_UNLIMITED);
+    if (!may_fit_log(req, &b)) {
+        refuse_for_log(req, &b);
     } else if (env_random_u64(req->node->env) % CUES_PER_CHARGE == 0) {
         const Weir__Reservation m =
-            storage_log_record(req->node, &b->subject, b->bytes, b->log_bytes_max);
+            storage_log_record(req->node, &b.subject, b.bytes, b.log_bytes_max);
         node_submit_detached(req->node, VIEW_ACCOUNTS, m.subject, &m.base);
     }
 }
 
 /* --- The use --- */
 
-static void reply_report(struct api_request *req)
+static void reply_report(struct api_request *req, const struct storage_report *r)
 {
-    const struct storage_report *r = &req->budget->report;
     const json_int_t stored = r->account.stored + r->account.cached;
     const json_int_t uploads = r->account.announced + r->account.originals;
     const json_int_t counted = r->account.stored + r->account.announced + r->logged;
@@ -243,7 +218,8 @@ static void reply_report(struct api_request *req)
 
 void budget_reply_use(struct api_request *req)
 {
-    if (begin(req, STORAGE_FOR_LOG, req->user.name, 0)) {
-        API_STEPS(req, measure, reply_report);
+    struct budget b;
+    if (begin(req, STORAGE_FOR_LOG, req->user.name, 0, &b) && measure(req, &b)) {
+        reply_report(req, &b.report);
     }
 }

@@ -1,6 +1,7 @@
 #include "nodes/api/recordings/bulk.h"
 
 #include <inttypes.h>
+#include <sys/param.h>
 
 #include "nodes/api/limits.h"
 #include "nodes/api/recordings/editing.h"
@@ -24,7 +25,7 @@ struct bulk *bulk_read(struct api_request *req)
 {
     char *ids[BULK_MAX];
     const size_t n = api_texts(req, "broadcasts", ids);
-    struct bulk *bulk = api_old_state(req, sizeof(*bulk));
+    struct bulk *bulk = api_alloc(req, sizeof(*bulk));
     if (bulk == NULL || !api_find_channel(req, NULL)) {
         return NULL;
     }
@@ -55,36 +56,40 @@ bool bulk_find_ended(struct api_request *req, struct bulk_item *item,
     return item->result == VERDICT_OK;
 }
 
-/* After an error of the log, each further record would wait for its own timeout. */
-static void change_next(struct api_request *req)
+static bool has_error(const struct bulk_item *items, size_t n)
 {
-    struct bulk *bulk = req->state;
-    for (size_t i = 0; i < bulk->n_begun; i++) {
-        if (bulk->items[i].result < 0) {
-            return;
+    for (size_t i = 0; i < n; i++) {
+        if (items[i].result < 0) {
+            return true;
         }
     }
-    if (bulk->n_begun + AT_ONCE < bulk->n) {
-        API_STEPS(req, change_next);
-    }
-    for (size_t i = 0; i < AT_ONCE && bulk->n_begun < bulk->n; i++) {
-        bulk->change(req, &bulk->items[bulk->n_begun++]);
-    }
+    return false;
 }
 
-void bulk_run(struct api_request *req, bulk_change change)
+void bulk_run(struct api_request *req, struct bulk *bulk, bulk_change change, const void *data)
 {
-    struct bulk *bulk = req->state;
-    bulk->change = change;
-    API_STEPS(req, change_next, bulk_reply);
+    for (size_t first = 0; first < bulk->n; first += AT_ONCE) {
+        struct bulk_item *items = &bulk->items[first];
+        const size_t n = MIN(AT_ONCE, bulk->n - first);
+        for (size_t i = 0; i < n; i++) {
+            change(req, &items[i], data);
+        }
+        if (!api_await(req, "records")) {
+            return;
+        }
+        if (has_error(items, n)) {
+            break; /* each further record would wait for its own timeout */
+        }
+    }
+    bulk_reply(req, bulk);
 }
 
-void bulk_limit(struct api_request *req)
+bool bulk_limit(struct api_request *req, const struct bulk *bulk)
 {
-    const struct bulk *bulk = req->state;
-    if (bulk->n > SMALL_MAX) {
-        api_old_limit_rate(req, LIMIT_BULK_CHANGES, req->who.user, NULL);
+    if (bulk->n <= SMALL_MAX) {
+        return !req->answered;
     }
+    return api_limit_rate(req, LIMIT_BULK_CHANGES, req->who.user, NULL);
 }
 
 struct failure {
@@ -121,9 +126,8 @@ static int64_t first_removed_offset(const struct bulk *bulk)
     return first;
 }
 
-void bulk_reply(struct api_request *req)
+void bulk_reply(struct api_request *req, const struct bulk *bulk)
 {
-    const struct bulk *bulk = req->state;
     json_t *done = json_array(), *failed = json_array();
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < bulk->n; i++) {

@@ -17,28 +17,24 @@ struct bulk_item {
     int64_t removed_offset; /* its start offset, if the change removes it; else 0 */
 };
 
-/* Sets the result, at once or with api_submit_noted. */
-typedef void (*bulk_change)(struct api_request *req, struct bulk_item *item);
+/* Sets the result, at once or with api_start_submit_noted. It must not wait. */
+typedef void (*bulk_change)(struct api_request *req, struct bulk_item *item, const void *data);
 
 struct bulk {
     size_t n;
     struct bulk_item items[BULK_MAX]; /* each id once */
-    void *data;                       /* the caller's */
-    /* Internals */
-    bulk_change change;
-    size_t n_begun;
 };
 
-/* Reads the field `broadcasts` into req->state. NULL: the request was answered. */
+/* Reads the field `broadcasts` into the request's memory. NULL: the request was answered. */
 struct bulk *bulk_read(struct api_request *req);
-/* Adds the steps that change each item, and then answer. */
-void bulk_run(struct api_request *req, bulk_change change);
-/* A step before those, for a change that can be repeated: each of its records purges caches. */
-void bulk_limit(struct api_request *req);
+/* Changes each item, and then answers. */
+void bulk_run(struct api_request *req, struct bulk *bulk, bulk_change change, const void *data);
+/* Call it first for a change that can be repeated: each of its records purges caches. */
+bool bulk_limit(struct api_request *req, const struct bulk *bulk);
 /* Also in the trash. False: it is missing or live, which its result says. */
 bool bulk_find_ended(struct api_request *req, struct bulk_item *item,
                      struct lifecycle_broadcast *ret_broadcast);
 /* Answers with the shape `BulkResult`. */
-void bulk_reply(struct api_request *req);
+void bulk_reply(struct api_request *req, const struct bulk *bulk);
 
 #endif

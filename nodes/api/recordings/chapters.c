@@ -95,17 +95,9 @@ static void put_chapters(struct api_request *req)
     m->which = DETAIL_CHAPTERS;
     m->chapters = list->sorted;
     m->n_chapters = list->n;
-    api_prepare(req, 200, json_pack("{s:s}", "broadcast", req->id));
-    details_submit(req, m);
-}
-
-static void reply_chapter_deleted(struct api_request *req)
-{
-    if (req->verdict == VERDICT_NOT_FOUND) {
-        api_error(req, 404, "not_found", "no chapter of %s starts at that position", req->id);
-        return;
+    if (details_submit(req, m)) {
+        api_reply(req, 200, json_pack("{s:s}", "broadcast", req->id));
     }
-    api_reply(req, 200, json_pack("{s:s}", "broadcast", req->id));
 }
 
 static void delete_chapter(struct api_request *req)
@@ -113,10 +105,15 @@ static void delete_chapter(struct api_request *req)
     Weir__ChapterDelete m = WEIR__CHAPTER_DELETE__INIT;
     m.broadcast_id = node_id_parse(req->id);
     m.at_ms = api_number64(req, "at_ms", 0);
-    if (!req->answered && api_require_rules(req, VIEW_LIFECYCLE, req->name, VIEW_RULES_15)) {
-        API_STEPS(req, reply_chapter_deleted);
-        api_old_submit(req, "chapter", VIEW_LIFECYCLE, req->name, &m.base, ACCEPT(NOT_FOUND));
+    if (!api_require_rules(req, VIEW_LIFECYCLE, req->name, VIEW_RULES_15) ||
+        !api_submit(req, "chapter", VIEW_LIFECYCLE, req->name, &m.base, ACCEPT(NOT_FOUND))) {
+        return;
     }
+    if (req->verdict == VERDICT_NOT_FOUND) {
+        api_error(req, 404, "not_found", "no chapter of %s starts at that position", req->id);
+        return;
+    }
+    api_reply(req, 200, json_pack("{s:s}", "broadcast", req->id));
 }
 
 const struct endpoint api_recording_chapters[] = {

@@ -17,18 +17,11 @@
 /* Clips that wait for a slow disk must leave places for logins, bans and cuts. */
 #define WAITING_MAX (API_WAITING_MAX / 2)
 
-struct clipping {
-    Weir__ClipCreate record;
-    int64_t needed_ms; /* the recording must reach this position first */
-    unsigned n_polls;
-};
-
 /* Below rules level 8, two refusals have the verdicts ORDER and PAUSED. */
-static void reply_created(struct api_request *req)
+static void reply_created(struct api_request *req, uint64_t id)
 {
-    const struct clipping *c = req->state;
     struct clip clip;
-    if (clip_get(req->views, req->name, c->record.id, &clip) == 0) {
+    if (clip_get(req->views, req->name, id, &clip) == 0) {
         api_reply(req, 201, clip_json(req->views, req->name, &clip));
     } else if (req->verdict == VERDICT_TOO_SHORT || req->verdict == VERDICT_ORDER) {
         api_error(req, 409, "range", "this range has less than %d seconds of video",
@@ -69,17 +62,18 @@ static void move_before_open_segment(Weir__ClipCreate *m, const struct lifecycle
 }
 
 /* A clip has only recorded video, but must show the moment that its maker has seen. */
-static void submit_when_recorded(struct api_request *req)
+static bool await_recorded(struct api_request *req, uint64_t broadcast, int64_t needed_ms)
 {
-    struct clipping *c = req->state;
-    const struct lifecycle_channel *recorded = lifecycle_live(req->views, req->name);
-    if (complete_ms(recorded, c->record.broadcast_id) >= c->needed_ms) {
-        editing_submit(req, "clip", &c->record.base, ACCEPT_ANY);
-    } else if (req->api->n_waiting > WAITING_MAX) {
-        (void)api_check(req, WEIR_EBUSY, "request");
-    } else {
-        editing_poll(req, &c->n_polls, submit_when_recorded, "this video is not recorded");
+    unsigned n_polls = 0;
+    while (complete_ms(lifecycle_live(req->views, req->name), broadcast) < needed_ms) {
+        if (req->api->n_waiting > WAITING_MAX) {
+            return api_check(req, WEIR_EBUSY, "request");
+        }
+        if (!editing_poll(req, &n_polls, "this video is not recorded")) {
+            return false;
+        }
     }
+    return true;
 }
 
 /* Only the owner's clips count against the account and the site, so the others need a bound. */
@@ -99,7 +93,6 @@ static void post_clip(struct api_request *req)
 {
     Weir__ClipCreate m = WEIR__CLIP_CREATE__INIT;
     struct api_range range;
-    struct clipping *c = api_old_state(req, sizeof(*c));
     m.title = message_text(api_text(req, "title"));
     (void)api_gate(req, GATE_TITLE, clip_title_valid(m.title) ? m.title : "");
     if (!channel_require_broadcast(req, node_id_parse(api_text(req, "broadcast"))) ||
@@ -112,6 +105,9 @@ static void post_clip(struct api_request *req)
         api_refuse(req, range.last ? "seconds" : "to_ms", "malformed",
                    "a clip lasts %d to %d seconds", CLIP_MS_MIN / 1000, CLIP_MS_MAX / 1000);
     }
+    if (req->answered) {
+        return;
+    }
     m.id = env_random_u64(req->node->env) | 1;
     m.broadcast_id = range.broadcast;
     m.from_ms = range.from_ms;
@@ -120,19 +116,21 @@ static void post_clip(struct api_request *req)
     m.quota_mib = quota_mib_for(req);
     const struct lifecycle_channel *published = published_live(req->node, req->name);
     move_before_open_segment(&m, published);
-    c->record = m;
-    c->needed_ms = MIN(m.to_ms, complete_ms(published, m.broadcast_id));
-    API_STEPS(req, submit_when_recorded, reply_created);
+    const int64_t needed_ms = MIN(m.to_ms, complete_ms(published, m.broadcast_id));
+    if (await_recorded(req, m.broadcast_id, needed_ms) &&
+        editing_submit(req, "clip", &m.base, ACCEPT_ANY)) {
+        reply_created(req, m.id);
+    }
 }
 
 /* --- Delete --- */
 
-static void submit_deletion(struct api_request *req, uint64_t id)
+static bool submit_deletion(struct api_request *req, uint64_t id)
 {
     Weir__ClipDelete m = WEIR__CLIP_DELETE__INIT;
     m.id = id;
     m.by = req->who.user;
-    editing_submit(req, "clip", &m.base, ACCEPT(NOT_FOUND)); /* another request was first */
+    return editing_submit(req, "clip", &m.base, ACCEPT(NOT_FOUND)); /* another request was first */
 }
 
 /* Users may delete their own clips, editors all. */
@@ -144,11 +142,13 @@ static void delete_clip(struct api_request *req)
     }
     if (req->endpoint->right == API_USER && strcmp(clip.by, req->who.user) != 0) {
         api_error(req, 403, "forbidden", "somebody else made this clip");
+        return;
     }
-    api_prepare(req, 200,
-                json_pack("{s:o}", "purge", recording_purge_json(req->name, clip.broadcast)));
-    staff_record(req, "remove_clip", clip.by, req->name, req->id);
-    submit_deletion(req, clip.id);
+    staff_start_record(req, "remove_clip", clip.by, req->name, req->id);
+    if (submit_deletion(req, clip.id)) {
+        api_reply(req, 200,
+                  json_pack("{s:o}", "purge", recording_purge_json(req->name, clip.broadcast)));
+    }
 }
 
 static int take_id(void *data, const struct clip *clip)
@@ -157,32 +157,49 @@ static int take_id(void *data, const struct clip *clip)
     return 1;
 }
 
-void channel_erase_clips(struct api_request *req)
+bool channel_erase_clips(struct api_request *req)
 {
-    uint64_t id = 0;
-    if (api_check(req, clips_before(req->views, req->name, INT64_MAX, take_id, &id), "clips") &&
-        id != 0) {
-        API_STEPS(req, channel_erase_clips);
-        submit_deletion(req, id);
+    for (;;) {
+        uint64_t id = 0;
+        const int rc = clips_before(req->views, req->name, INT64_MAX, take_id, &id);
+        if (!api_check(req, rc, "clips") || id == 0 || !submit_deletion(req, id)) {
+            return !req->answered;
+        }
     }
 }
 
+struct own_clip {
+    struct api_request *req;
+    bool is_found;
+    uint64_t id;
+};
+
+/* Sets req->name to the clip's channel. */
 static int take_place(void *data, const char *channel, int64_t id)
 {
-    struct api_request *req = data;
+    struct own_clip *clip = data;
+    struct api_request *req = clip->req;
     if (!api_covers(req, channel)) {
         return 0;
     }
     (void)snprintf(req->name, sizeof(req->name), "%s", channel);
-    API_STEPS(req, user_erase_clips);
-    submit_deletion(req, (uint64_t)id);
+    clip->is_found = true;
+    clip->id = (uint64_t)id;
     return 1;
 }
 
 void user_erase_clips(struct api_request *req)
 {
-    if (!api_old_ask_partitions(req, &home_erase_clips)) {
-        (void)api_check(req, clips_of_user(req->views, req->user.name, take_place, req), "clips");
+    if (!api_is_at_home(req)) {
+        (void)api_ask_partitions(req, &home_erase_clips);
+        return;
+    }
+    for (;;) {
+        struct own_clip clip = {.req = req};
+        const int rc = clips_of_user(req->views, req->user.name, take_place, &clip);
+        if (!api_check(req, rc, "clips") || !clip.is_found || !submit_deletion(req, clip.id)) {
+            return;
+        }
     }
 }
 

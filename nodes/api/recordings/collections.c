@@ -23,55 +23,48 @@ static bool require_collections(struct api_request *req)
 
 /* --- Texts and order --- */
 
-static int reply_texts(void *data, uint64_t id, const Weir__Collection *c)
+static int take_texts(void *data, uint64_t id, const Weir__Collection *c)
 {
-    struct api_request *req = data;
-    const Weir__CollectionEdit *m = req->state;
-    api_prepare(req, m->creates ? 201 : 200,
-                json_pack("{s:o, s:s, s:s}", "collection", json_sprintf("%016" PRIx64, id), "title",
-                          c->title, "description", c->description));
+    json_t **texts = data;
+    *texts = json_pack("{s:o, s:s, s:s}", "collection", json_sprintf("%016" PRIx64, id), "title",
+                       c->title, "description", c->description);
     return 0;
 }
 
-static void reply_edited(struct api_request *req)
+static void reply_edited(struct api_request *req, const Weir__CollectionEdit *m)
 {
-    const Weir__CollectionEdit *m = req->state;
+    json_t *texts = NULL;
     if (req->verdict == VERDICT_LIMIT) {
         api_error(req, 409, "limit", "at most %d collections; delete one first", COLLECTIONS_MAX);
         return;
     }
-    int rc = collection_find(req->views, req->name, m->id, reply_texts, req);
+    int rc = collection_find(req->views, req->name, m->id, take_texts, &texts);
     (void)api_check(req, rc, "collection");
-}
-
-static void submit_edit(struct api_request *req)
-{
-    const Weir__CollectionEdit *m = req->state;
-    api_old_submit(req, "collection", VIEW_LIFECYCLE, req->name, &m->base, ACCEPT(LIMIT));
+    api_reply(req, m->creates ? 201 : 200, texts);
 }
 
 static void edit_collection(struct api_request *req)
 {
-    Weir__CollectionEdit *m = api_old_state(req, sizeof(*m));
-    if (m == NULL) {
-        return;
-    }
-    weir__collection_edit__init(m);
-    m->creates = req->id[0] == '\0';
-    m->id = m->creates ? env_random_u64(req->node->env) | 1 : node_id_parse(req->id);
-    if (m->creates || api_has(req, "title")) {
-        m->which |= COLLECTION_TITLE;
-        m->title = api_line(req, api_text(req, "title"));
-        (void)api_check_text(req, "title", m->title);
+    Weir__CollectionEdit m = WEIR__COLLECTION_EDIT__INIT;
+    m.creates = req->id[0] == '\0';
+    m.id = m.creates ? env_random_u64(req->node->env) | 1 : node_id_parse(req->id);
+    if (m.creates || api_has(req, "title")) {
+        m.which |= COLLECTION_TITLE;
+        m.title = api_line(req, api_text(req, "title"));
+        (void)api_check_text(req, "title", m.title);
     }
     if (api_has(req, "description")) {
-        m->which |= COLLECTION_DESCRIPTION;
-        m->description = details_read_description(req);
+        m.which |= COLLECTION_DESCRIPTION;
+        m.description = details_read_description(req);
     }
-    m->position = api_number(req, "position", 0);
-    if (api_check(req, m->id != 0 ? 0 : WEIR_ENOTFOUND, "collection") && require_collections(req)) {
-        API_STEPS(req, submit_edit, reply_edited);
-        budget_charge_text(req, weir__collection_edit__get_packed_size(m));
+    m.position = api_number(req, "position", 0);
+    if (!api_check(req, m.id != 0 ? 0 : WEIR_ENOTFOUND, "collection") ||
+        !require_collections(req)) {
+        return;
+    }
+    if (budget_charge_text(req, weir__collection_edit__get_packed_size(&m)) &&
+        api_submit(req, "collection", VIEW_LIFECYCLE, req->name, &m.base, ACCEPT(LIMIT))) {
+        reply_edited(req, &m);
     }
 }
 
@@ -79,9 +72,9 @@ static void delete_collection(struct api_request *req)
 {
     Weir__CollectionDelete m = WEIR__COLLECTION_DELETE__INIT;
     m.id = node_id_parse(req->id);
-    if (require_collections(req)) {
-        api_prepare(req, 200, json_pack("{s:s}", "deleted", req->id));
-        api_old_submit(req, "collection", VIEW_LIFECYCLE, req->name, &m.base, 0);
+    if (require_collections(req) &&
+        api_submit(req, "collection", VIEW_LIFECYCLE, req->name, &m.base, 0)) {
+        api_reply(req, 200, json_pack("{s:s}", "deleted", req->id));
     }
 }
 
@@ -105,21 +98,10 @@ static void refuse_anchor(struct api_request *req)
     API_MALFORMED(req, "before", "expected a video of this collection");
 }
 
-static void check_added(struct api_request *req)
-{
-    if (req->verdict == VERDICT_ORDER) {
-        refuse_anchor(req);
-        return;
-    }
-    int rc =
-        collection_find(req->views, req->name, node_id_parse(req->id), note_left_out, req->state);
-    (void)api_check(req, rc, "collection");
-}
-
 /* With the items that have not failed. */
-static void submit_videos(struct api_request *req, Weir__CollectionVideos m)
+static bool submit_videos(struct api_request *req, const struct bulk *bulk,
+                          Weir__CollectionVideos m)
 {
-    const struct bulk *bulk = req->state;
     uint64_t ids[BULK_MAX];
     m.id = node_id_parse(req->id);
     m.broadcasts = ids;
@@ -128,7 +110,7 @@ static void submit_videos(struct api_request *req, Weir__CollectionVideos m)
             ids[m.n_broadcasts++] = bulk->items[i].id;
         }
     }
-    api_old_submit(req, "collection", VIEW_LIFECYCLE, req->name, &m.base, ACCEPT(ORDER));
+    return api_submit(req, "collection", VIEW_LIFECYCLE, req->name, &m.base, ACCEPT(ORDER));
 }
 
 static void post_videos(struct api_request *req)
@@ -149,8 +131,17 @@ static void post_videos(struct api_request *req)
             bulk->items[i].result = VERDICT_NOT_FOUND;
         }
     }
-    API_STEPS(req, check_added, bulk_reply);
-    submit_videos(req, m);
+    if (!submit_videos(req, bulk, m)) {
+        return;
+    }
+    if (req->verdict == VERDICT_ORDER) {
+        refuse_anchor(req);
+        return;
+    }
+    int rc = collection_find(req->views, req->name, node_id_parse(req->id), note_left_out, bulk);
+    if (api_check(req, rc, "collection")) {
+        bulk_reply(req, bulk);
+    }
 }
 
 static void delete_videos(struct api_request *req)
@@ -164,8 +155,9 @@ static void delete_videos(struct api_request *req)
         bulk->items[i].result = VERDICT_OK;
     }
     m.removes = true;
-    API_STEPS(req, bulk_reply);
-    submit_videos(req, m);
+    if (submit_videos(req, bulk, m)) {
+        bulk_reply(req, bulk);
+    }
 }
 
 #define TITLE_LIMITS   .min = 1, .max = TITLE_POINTS_MAX, PRINTABLE, DEFERRED

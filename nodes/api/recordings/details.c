@@ -64,23 +64,16 @@ Weir__RecordingEdit *details_edit_new(struct api_request *req)
     return edit;
 }
 
-static void submit_edit(struct api_request *req)
+bool details_submit(struct api_request *req, Weir__RecordingEdit *edit)
 {
-    const Weir__RecordingEdit *edit = req->state;
-    api_old_submit(req, "broadcast", VIEW_LIFECYCLE, req->name, &edit->base, 0);
-}
-
-void details_submit(struct api_request *req, Weir__RecordingEdit *edit)
-{
-    if (!api_require_rules(req, VIEW_LIFECYCLE, req->name, DETAILS_RULES)) {
-        return;
+    if (!api_require_rules(req, VIEW_LIFECYCLE, req->name, DETAILS_RULES) ||
+        !budget_charge_text(req, weir__recording_edit__get_packed_size(edit))) {
+        return false;
     }
-    req->state = edit;
-    API_STEPS(req, submit_edit);
-    if ((edit->which & DETAIL_THUMBNAIL) != 0) {
-        API_STEPS(req, thumbnail_erase_image);
+    if ((edit->which & DETAIL_THUMBNAIL) != 0 && !thumbnail_erase_image(req)) {
+        return false;
     }
-    budget_charge_text(req, weir__recording_edit__get_packed_size(edit));
+    return api_submit(req, "broadcast", VIEW_LIFECYCLE, req->name, &edit->base, 0);
 }
 
 void details_reply(struct api_request *req)
@@ -105,7 +98,7 @@ bool details_require_ended(struct api_request *req)
     return !req->answered;
 }
 
-static void store_title(struct api_request *req)
+static bool store_title(struct api_request *req)
 {
     const uint64_t id = node_id_parse(req->id);
     struct lifecycle_info info = {0};
@@ -116,7 +109,7 @@ static void store_title(struct api_request *req)
         rc = lifecycle_viewers(req->views, req->name, id, &viewers);
     }
     if (!api_check(req, rc, "broadcast")) {
-        return;
+        return false;
     }
     m.broadcast_id = id;
     m.title = message_text(api_text(req, "title"));
@@ -124,16 +117,15 @@ static void store_title(struct api_request *req)
     m.peak_viewers = info.peak_viewers;
     m.views = info.views;
     m.viewers = viewers.now;
-    api_old_submit(req, "broadcast", VIEW_LIFECYCLE, req->name, &m.base, 0);
+    return api_submit(req, "broadcast", VIEW_LIFECYCLE, req->name, &m.base, 0);
 }
 
 static void put_title(struct api_request *req)
 {
     const char *title = api_text(req, "title");
     if (details_require_ended(req) &&
-        api_require_rules(req, VIEW_LIFECYCLE, req->name, VIEW_RULES_3)) {
-        api_prepare(req, 200, json_pack("{s:s, s:s}", "broadcast", req->id, "title", title));
-        store_title(req);
+        api_require_rules(req, VIEW_LIFECYCLE, req->name, VIEW_RULES_3) && store_title(req)) {
+        api_reply(req, 200, json_pack("{s:s, s:s}", "broadcast", req->id, "title", title));
     }
 }
 
@@ -202,16 +194,20 @@ static void put_details(struct api_request *req)
     if (api_has(req, "thumbnail_ms")) {
         read_frame(req, m);
     }
-    if (m->which == 0 && !api_has(req, "title")) {
+    const bool has_title = api_has(req, "title");
+    if (m->which == 0 && !has_title) {
         api_error(req, 400, "malformed", "expected title, date, description or thumbnail_ms");
     }
-    API_STEPS(req, details_reply);
-    if (api_has(req, "title") && details_require_ended(req)) {
-        API_STEPS(req, store_title);
+    if (req->answered || (has_title && !details_require_ended(req))) {
+        return;
     }
-    if (m->which != 0) {
-        details_submit(req, m);
+    if (m->which != 0 && !details_submit(req, m)) {
+        return;
     }
+    if (has_title && !store_title(req)) {
+        return;
+    }
+    details_reply(req);
 }
 
 static const struct field details_fields[] = {

@@ -16,14 +16,15 @@ bool details_require_ended(struct api_request *req);
 int64_t details_length_ms(struct api_request *req);
 /* An empty edit, in the request's memory. NULL: the request was answered. */
 Weir__RecordingEdit *details_edit_new(struct api_request *req);
-/* Charges its size to the owner's budget, and submits it. Replaces req->state. */
-void details_submit(struct api_request *req, Weir__RecordingEdit *edit);
+/* Charges its size to the owner's budget, and submits it. */
+bool details_submit(struct api_request *req, Weir__RecordingEdit *edit);
 
 /* All of them, for the export of an account. NULL: they can't be read. */
 json_t *details_export_json(struct recording *r);
 
-/* Steps. The first one answers with the shape `Video`. */
+/* Answers with the shape `Video`. */
 void details_reply(struct api_request *req);
-void thumbnail_erase_image(struct api_request *req);
+/* Erases the uploaded thumbnail, if there is one. */
+bool thumbnail_erase_image(struct api_request *req);
 
 #endif

@@ -19,21 +19,20 @@ bool editing_keeps_reruns(struct api_request *req)
            api_require_rules(req, VIEW_LIFECYCLE, req->name, VIEW_RULES_16);
 }
 
-void editing_submit(struct api_request *req, const char *what, const ProtobufCMessage *message,
+bool editing_submit(struct api_request *req, const char *what, const ProtobufCMessage *message,
                     uint64_t accepted)
 {
     (void)api_require_rules(req, VIEW_LIFECYCLE, req->name, VIEW_RULES_7);
-    api_old_submit(req, what, VIEW_LIFECYCLE, req->name, message, accepted);
+    return api_submit(req, what, VIEW_LIFECYCLE, req->name, message, accepted);
 }
 
-void editing_poll(struct api_request *req, unsigned *n_polls, api_step again, const char *obstacle)
+bool editing_poll(struct api_request *req, unsigned *n_polls, const char *obstacle)
 {
     if (++*n_polls > POLLS_MAX || !api_is_awaited(req)) {
         api_error(req, 503, "unavailable", "%s yet; try again", obstacle);
-        return;
+        return false;
     }
-    API_STEPS(req, again);
-    api_old_sleep(req, POLL_US);
+    return api_sleep(req, POLL_US);
 }
 
 /* --- Ranges --- */
@@ -119,17 +118,11 @@ bool editing_range(struct api_request *req, uint32_t seconds, struct api_range *
 /* --- Cut --- */
 
 /* The last seconds of a live stream may lie in several broadcasts. Each one gets a record. */
-struct cutting {
+struct cut_broadcasts {
     uint64_t newest, oldest; /* of those so far */
-    int64_t left_ms;         /* to cut before the oldest */
-    bool reaches_present;    /* its range continues to the end of the published video */
-    unsigned n_polls;
-    uint64_t began_ns;
-    int64_t worker_epoch;
-    uint64_t entries; /* that this worker had made at the request */
 };
 
-static json_t *purge_json(const struct api_request *req, const struct cutting *c)
+static json_t *purge_json(const struct api_request *req, const struct cut_broadcasts *c)
 {
     json_t *all = json_array();
     for (uint64_t id = c->newest; id != 0;) {
@@ -141,17 +134,8 @@ static json_t *purge_json(const struct api_request *req, const struct cutting *c
     return all;
 }
 
-static void check_limit(struct api_request *req)
+static void reply_cuts(struct api_request *req, const struct cut_broadcasts *c)
 {
-    if (req->verdict == VERDICT_LIMIT) {
-        api_error(req, 409, "limit", "a broadcast has at most %d separate cuts; extend one of them",
-                  RECORDING_CUTS_MAX);
-    }
-}
-
-static void reply_cuts(struct api_request *req)
-{
-    const struct cutting *c = req->state;
     struct recording r;
     (void)recording_open(req->views, req->name, c->newest, &r);
     json_t *cuts = recording_cuts_json(&r);
@@ -162,7 +146,7 @@ static void reply_cuts(struct api_request *req)
     api_reply(req, 200, recording_add_copies(response, req->views, req->name, &r.broadcast));
 }
 
-static void submit_cut(struct api_request *req, uint64_t broadcast, int64_t from_ms, int64_t to_ms)
+static bool submit_cut(struct api_request *req, uint64_t broadcast, int64_t from_ms, int64_t to_ms)
 {
     Weir__BroadcastCut m = WEIR__BROADCAST_CUT__INIT;
     m.broadcast_id = broadcast;
@@ -172,45 +156,58 @@ static void submit_cut(struct api_request *req, uint64_t broadcast, int64_t from
     Weir__PublishedEnd end;
     m.published = lifecycle_published_end(published_live(req->node, req->name),
                                           env_wall_ms(req->node->env), &end);
-    API_STEPS(req, check_limit);
     bool is_whole = from_ms == 0 && to_ms == 0; /* then ORDER says that it has no video */
-    editing_submit(req, "cut", &m.base, ACCEPT(LIMIT) | (is_whole ? ACCEPT(ORDER) : 0));
+    if (!editing_submit(req, "cut", &m.base, ACCEPT(LIMIT) | (is_whole ? ACCEPT(ORDER) : 0))) {
+        return false;
+    }
+    if (req->verdict == VERDICT_LIMIT) {
+        api_error(req, 409, "limit", "a broadcast has at most %d separate cuts; extend one of them",
+                  RECORDING_CUTS_MAX);
+    }
+    return !req->answered;
 }
 
 /* A division may have overtaken the request. */
-static void cut_later(struct api_request *req)
+static bool cut_later(struct api_request *req, struct cut_broadcasts *c)
 {
-    struct cutting *c = req->state;
     uint64_t id = lifecycle_neighbour(req->views, req->name, c->newest, LIFECYCLE_AFTER);
-    if (id != 0) {
-        c->newest = id;
-        submit_cut(req, id, 0, 0);
+    if (id == 0) {
+        return true;
     }
+    c->newest = id;
+    return submit_cut(req, id, 0, 0);
 }
 
-static void cut_earlier(struct api_request *req)
+static bool read_length(struct api_request *req, uint64_t id, int64_t *ret_ms)
 {
-    struct cutting *c = req->state;
     struct recording r;
     struct recording_span whole = {0};
-    uint64_t id = lifecycle_neighbour(req->views, req->name, c->oldest, LIFECYCLE_BEFORE);
-    if (c->left_ms <= 0 || id == 0) {
-        return;
-    }
     int rc = recording_open(req->views, req->name, id, &r);
     if (rc == 0) {
         rc = recording_whole(&r, &whole);
     }
     recording_close(&r);
-    if (!api_check(req, rc, "broadcast")) {
-        return;
+    *ret_ms = whole.to.position_us / 1000;
+    return api_check(req, rc, "broadcast");
+}
+
+/* Cuts `left_ms` before the oldest broadcast, as far as the stream reaches back. */
+static bool cut_earlier(struct api_request *req, struct cut_broadcasts *c, int64_t left_ms)
+{
+    while (left_ms > 0) {
+        uint64_t id = lifecycle_neighbour(req->views, req->name, c->oldest, LIFECYCLE_BEFORE);
+        int64_t length_ms = 0;
+        if (id == 0) {
+            break;
+        }
+        if (!read_length(req, id, &length_ms) ||
+            !submit_cut(req, id, MAX(length_ms - left_ms, 0), 0)) {
+            return false;
+        }
+        c->oldest = id;
+        left_ms -= length_ms;
     }
-    int64_t length_ms = whole.to.position_us / 1000;
-    int64_t from_ms = MAX(length_ms - c->left_ms, 0);
-    c->oldest = id;
-    c->left_ms -= length_ms;
-    API_STEPS(req, cut_earlier);
-    submit_cut(req, id, from_ms, 0);
+    return true;
 }
 
 /* A client learns of a division or an end a few seconds later. */
@@ -228,23 +225,22 @@ static bool continues_stream(const struct api_request *req, uint64_t id)
 }
 
 /* The last seconds count from the request, but live video has continued while that waited. */
-static void include_wait(const struct api_request *req, struct api_range *range)
+static void include_wait(const struct api_request *req, uint64_t began_ns, struct api_range *range)
 {
-    const struct cutting *c = req->state;
     struct env *env = req->node->env;
     Weir__PublishedEnd end;
     if (lifecycle_published_end(published_live(req->node, req->name), env_wall_ms(env), &end) ==
         NULL) {
         return;
     }
-    const int64_t waited_ms = (int64_t)((env_now_ns(env) - c->began_ns) / 1000000);
+    const int64_t waited_ms = (int64_t)((env_now_ns(env) - began_ns) / 1000000);
     range->asked_ms += MAX(waited_ms - end.idle_ms, 0);
     range->from_ms = MAX(range->to_ms - range->asked_ms, 0);
 }
 
-static void cut_range(struct api_request *req)
+/* `reaches_present`: the range continues to the end of the published video. */
+static void cut_range(struct api_request *req, uint64_t began_ns, bool reaches_present)
 {
-    struct cutting *c = req->state;
     struct api_range range;
     int64_t length_ms = read_range(req, 0, &range);
     if (req->answered) {
@@ -256,18 +252,20 @@ static void cut_range(struct api_request *req)
         return;
     }
     if (is_of_stream) {
-        include_wait(req, &range);
+        include_wait(req, began_ns, &range);
     }
-    c->newest = c->oldest = range.broadcast;
-    c->left_ms = range.asked_ms - range.to_ms;
-    API_STEPS(req, reply_cuts);
-    if (is_of_stream) {
-        API_STEPS(req, cut_later, cut_earlier);
-    }
-    if (c->reaches_present) {
+    const int64_t earlier_ms = range.asked_ms - range.to_ms;
+    if (reaches_present) {
         range.to_ms = MAX(range.to_ms, length_ms + 1); /* the length is rounded down */
     }
-    submit_cut(req, range.broadcast, range.from_ms, range.last ? 0 : range.to_ms);
+    if (!submit_cut(req, range.broadcast, range.from_ms, range.last ? 0 : range.to_ms)) {
+        return;
+    }
+    struct cut_broadcasts c = {.newest = range.broadcast, .oldest = range.broadcast};
+    if (is_of_stream && (!cut_later(req, &c) || !cut_earlier(req, &c, earlier_ms))) {
+        return;
+    }
+    reply_cuts(req, &c);
 }
 
 /* NULL: the request is not about video that a journal may have. */
@@ -278,48 +276,59 @@ static const struct lifecycle_channel *journaled_stream(struct api_request *req)
     return live != NULL && live->journal.is_open && (id == 0 || seems_live(req, id)) ? live : NULL;
 }
 
-/* A worker that does not respond must not prevent a cut. */
-static void on_length(void *data, int rc, const void *reply)
-{
-    struct api_request *req = data;
-    struct cutting *c = req->state;
-    const Weir__JournalLengthReply *m = reply;
-    c->entries = rc == 0 ? m->entries : 0;
-    api_resume(req);
-}
+/* What a worker had made at the request. All zeros: it was not asked. */
+struct worker_progress {
+    int64_t epoch;
+    uint64_t entries;
+};
 
 /* Other homes may be ahead of this one. After a lost quorum, instant mode is ahead by minutes. */
-static void ask_worker(struct api_request *req)
+static bool ask_worker(struct api_request *req, bool reaches_present,
+                       struct worker_progress *ret_progress)
 {
-    struct cutting *c = req->state;
     const struct lifecycle_channel *live = journaled_stream(req);
     const struct config_node *worker =
         live != NULL ? node_named(req->node, live->worker_node) : NULL;
     const json_t *to = json_object_get(req->body, "to_ms");
-    if (worker == NULL || (to != NULL && !c->reaches_present &&
+    *ret_progress = (struct worker_progress){0};
+    if (worker == NULL || (to != NULL && !reaches_present &&
                            json_integer_value(to) <= lifecycle_live_size(live).us / 1000)) {
-        return;
+        return !req->answered;
     }
     Weir__JournalLengthRequest m = WEIR__JOURNAL_LENGTH_REQUEST__INIT;
+    struct api_called called;
     m.channel = req->name;
-    m.worker_epoch = c->worker_epoch = live->worker_epoch;
-    api_old_call(req, worker, &m.base, on_length);
+    m.worker_epoch = ret_progress->epoch = live->worker_epoch;
+    if (!api_call(req, worker, &m.base, &called)) {
+        return false;
+    }
+    /* A worker that does not respond must not prevent a cut. */
+    const Weir__JournalLengthReply *reply = called.reply;
+    ret_progress->entries = called.rc == 0 ? reply->entries : 0;
+    return true;
+}
+
+static bool lacks_published(struct api_request *req, const struct worker_progress *worker)
+{
+    const struct lifecycle_channel *live = journaled_stream(req);
+    if (live == NULL) {
+        return false;
+    }
+    const bool is_behind =
+        live->worker_epoch == worker->epoch && lifecycle_journal_entries(live) < worker->entries;
+    return is_behind || !published_is_known(req->node, req->name);
 }
 
 /* A node that has restarted, or is behind the worker, would cut less than viewers have seen. */
-static void await_published(struct api_request *req)
+static bool await_published(struct api_request *req, const struct worker_progress *worker)
 {
-    struct cutting *c = req->state;
-    const struct lifecycle_channel *live = journaled_stream(req);
-    if (live == NULL) {
-        return;
+    unsigned n_polls = 0;
+    while (lacks_published(req, worker)) {
+        if (!editing_poll(req, &n_polls, "this node has not caught up with the live video")) {
+            return false;
+        }
     }
-    const bool is_behind =
-        live->worker_epoch == c->worker_epoch && lifecycle_journal_entries(live) < c->entries;
-    if (is_behind || !published_is_known(req->node, req->name)) {
-        editing_poll(req, &c->n_polls, await_published,
-                     "this node has not caught up with the live video");
-    }
+    return !req->answered;
 }
 
 /* Viewers are ahead of a live broadcast's `duration_ms`, so a range up to there means "until now".
@@ -342,11 +351,11 @@ static bool ends_at_recorded_length(struct api_request *req)
 
 static void post_cut(struct api_request *req)
 {
-    struct cutting *c = api_old_state(req, sizeof(*c));
-    if (c != NULL) {
-        c->began_ns = env_now_ns(req->node->env);
-        c->reaches_present = !api_flag(req, "exact", false) && ends_at_recorded_length(req);
-        API_STEPS(req, ask_worker, await_published, cut_range);
+    const uint64_t began_ns = env_now_ns(req->node->env);
+    const bool reaches_present = !api_flag(req, "exact", false) && ends_at_recorded_length(req);
+    struct worker_progress worker;
+    if (ask_worker(req, reaches_present, &worker) && await_published(req, &worker)) {
+        cut_range(req, began_ns, reaches_present);
     }
 }
 
@@ -361,21 +370,20 @@ static void get_export(struct api_request *req)
     api_reply_query(req, rc, "broadcast", answer);
 }
 
-static void check_ended(struct api_request *req)
-{
-    if (req->verdict == VERDICT_ORDER) {
-        api_error(req, 409, "live", "the broadcast is still running; export it after its end");
-    }
-}
-
 static void post_export(struct api_request *req)
 {
     Weir__TaskStep m = WEIR__TASK_STEP__INIT;
     m.broadcast_id = node_id_parse(req->id);
     m.kind = TASK_EXPORT;
     m.step = TASK_REQUEST;
-    API_STEPS(req, check_ended, get_export);
-    editing_submit(req, "export", &m.base, ACCEPT_ANY);
+    if (!editing_submit(req, "export", &m.base, ACCEPT_ANY)) {
+        return;
+    }
+    if (req->verdict == VERDICT_ORDER) {
+        api_error(req, 409, "live", "the broadcast is still running; export it after its end");
+        return;
+    }
+    get_export(req);
 }
 
 /* --- Added renditions --- */

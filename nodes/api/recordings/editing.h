@@ -21,11 +21,11 @@ struct api_range {
 bool editing_range(struct api_request *req, uint32_t seconds, struct api_range *ret_range);
 
 /* Submits a record of the channel req->name that needs rules level 7. */
-void editing_submit(struct api_request *req, const char *what, const ProtobufCMessage *message,
+bool editing_submit(struct api_request *req, const char *what, const ProtobufCMessage *message,
                     uint64_t accepted);
 
-/* Runs `again` after a moment. After some seconds of that, it responds with 503. */
-void editing_poll(struct api_request *req, unsigned *n_polls, api_step again, const char *obstacle);
+/* Sleeps for a moment. After some seconds of that, it responds with 503 and returns false. */
+bool editing_poll(struct api_request *req, unsigned *n_polls, const char *obstacle);
 
 /* A deletion with this field leaves the video in its reruns, as a storage limit does. */
 #define KEEP_RERUNS_FIELD OPTIONAL("keep_reruns", FLAG)

@@ -91,17 +91,17 @@ static void put_limits(struct api_request *req)
         api_error(req, 400, "malformed", "expected retain_days, retain_mib, quota_mib or clips");
     }
     (void)api_check_limits(req, "retain_days");
-    API_STEPS(req, get_storage);
-    editing_submit(req, "limits", &m.base, 0);
+    if (editing_submit(req, "limits", &m.base, 0)) {
+        get_storage(req);
+    }
 }
 
 /* --- What other limits would erase --- */
 
-static void on_preview(void *data, int rc, const void *message)
+static void reply_preview(struct api_request *req, const struct api_called *called)
 {
-    struct api_request *req = data;
-    const Weir__ErasurePreviewReply *reply = message;
-    if (rc != 0) {
+    const Weir__ErasurePreviewReply *reply = called->reply;
+    if (called->rc != 0) {
         api_error(req, 503, "unavailable",
                   "the recordings can't be counted: a home is down, or runs an older version");
     } else {
@@ -109,7 +109,6 @@ static void on_preview(void *data, int rc, const void *message)
                   json_pack("{s:I, s:I}", "recordings", (json_int_t)reply->recordings, "bytes",
                             (json_int_t)reply->bytes));
     }
-    api_resume(req);
 }
 
 /* -1: it is absent. */
@@ -131,7 +130,10 @@ static void get_preview(struct api_request *req)
     } else if (api_find_channel(req, NULL)) {
         limits.retain_mib = proposed_limit(req, "retain_mib");
     }
-    api_old_call(req, req->node->self, &request.base, on_preview);
+    struct api_called called;
+    if (api_call(req, req->node->self, &request.base, &called)) {
+        reply_preview(req, &called);
+    }
 }
 
 #define PREVIEW_FIELDS(size)                                                                       \
@@ -182,25 +184,25 @@ static void reply_purges(struct api_request *req, int rc, json_t *removals, int6
                               next_ms == INT64_MAX ? json_null() : json_integer(next_ms)));
 }
 
-static void join_purges(struct api_request *req)
+/* No partition may be left out: the next request would begin behind its purges. */
+static void get_purges(struct api_request *req)
 {
+    const json_t *answers = api_ask_partitions(req, &home_purges);
+    if (answers == NULL) {
+        return;
+    }
     int64_t next_ms = INT64_MAX;
-    for (size_t i = 0; i < json_array_size(req->remote); i++) {
-        const json_t *next = json_object_get(json_array_get(req->remote, i), "next_ms");
+    for (size_t i = 0; i < json_array_size(answers); i++) {
+        const json_t *next = json_object_get(json_array_get(answers, i), "next_ms");
         if (json_is_integer(next) && json_integer_value(next) < next_ms) {
             next_ms = json_integer_value(next);
         }
     }
-    reply_purges(req, 0, api_old_joined(req, "removals"), next_ms);
+    reply_purges(req, 0, api_joined(answers, "removals"), next_ms);
 }
 
-/* No partition may be left out: the next request would begin behind its purges. */
-static void get_purges(struct api_request *req)
+static void list_purges_at_home(struct api_request *req)
 {
-    if (api_old_ask_partitions(req, &home_purges)) {
-        API_STEPS(req, join_purges);
-        return;
-    }
     struct purges p = {.list = json_array(),
                        .from_ms = (int64_t)api_query_number(req, "since_ms", 0),
                        .next_ms = INT64_MAX};
@@ -216,8 +218,10 @@ static void get_purges(struct api_request *req)
 
 static const struct field purge_fields[] = {OPTIONAL("since_ms", INTEGER, .max = INT64_MAX), {0}};
 
-const struct api_home_step home_purges = {
-    .name = "purges", .run = get_purges, .takes = purge_fields, .freshness = FRESH_PARTITION};
+const struct api_home_step home_purges = {.name = "purges",
+                                          .run = list_purges_at_home,
+                                          .takes = purge_fields,
+                                          .freshness = FRESH_PARTITION};
 
 const struct endpoint api_storage[] = {
     API_ROW("GET", "/api/channels/NAME/storage", API_EDITOR, AT_HOME, UNCACHED, get_storage, NULL,

@@ -12,69 +12,59 @@ static uint64_t broadcast_of(const struct api_request *req)
     return req->task != NULL ? req->task->id : node_id_parse(req->id);
 }
 
-static void erase_known_image(struct api_request *req)
+static bool erase_known_image(struct api_request *req)
 {
     char name[PRIVATE_NAME_MAX + 1];
     thumbnail_image_name(req->name, broadcast_of(req), name);
-    if (api_private(req, PRIVATE_BODY(ARTWORK), name) != NULL) {
-        api_old_erase_private(req, PRIVATE_BODY(ARTWORK), name);
+    if (api_private(req, PRIVATE_BODY(ARTWORK), name) == NULL) {
+        return !req->answered;
     }
+    return api_erase_private(req, PRIVATE_BODY(ARTWORK), name);
 }
 
-void thumbnail_erase_image(struct api_request *req)
+/* Another node may just have stored it. */
+bool thumbnail_erase_image(struct api_request *req)
 {
-    API_STEPS(req, erase_known_image);
-    api_old_catch_up(req, VIEW_PRIVATE, NULL); /* another node may just have stored it */
+    return api_catch_up(req, VIEW_PRIVATE, NULL) && erase_known_image(req);
 }
 
 /* 0: none. */
-static void name_image(struct api_request *req, uint32_t version)
+static bool name_image(struct api_request *req, uint32_t version)
 {
     Weir__RecordingEdit *m = details_edit_new(req);
-    if (m != NULL) {
-        m->which = DETAIL_THUMBNAIL;
-        m->details->image = version;
-        api_old_submit(req, "broadcast", VIEW_LIFECYCLE, req->name, &m->base, 0);
+    if (m == NULL) {
+        return false;
     }
+    m->which = DETAIL_THUMBNAIL;
+    m->details->image = version;
+    return api_submit(req, "broadcast", VIEW_LIFECYCLE, req->name, &m->base, 0);
 }
 
-static void name_new_image(struct api_request *req)
+static bool store_image(struct api_request *req, ProtobufCBinaryData webp, uint32_t version)
 {
-    struct conversion *c = req->state;
-    c->purpose = (uint32_t)env_random_u64(req->node->env) | 1;
-    name_image(req, c->purpose);
-}
-
-static void store_image(struct api_request *req)
-{
-    const struct conversion *c = req->state;
     char name[PRIVATE_NAME_MAX + 1];
     Weir__PrivateArtwork m = WEIR__PRIVATE_ARTWORK__INIT;
     thumbnail_image_name(req->name, broadcast_of(req), name);
-    m.webp = c->result;
-    m.version = c->purpose;
-    api_old_submit(req, "picture", VIEW_PRIVATE, name, &m.base, 0);
-}
-
-static void catch_up_with_details(struct api_request *req)
-{
-    api_old_catch_up(req, VIEW_LIFECYCLE, req->name);
+    m.webp = webp;
+    m.version = version;
+    return api_submit(req, "picture", VIEW_PRIVATE, name, &m.base, 0);
 }
 
 /* A deletion or another choice may have come between the two records. */
-static void erase_if_unnamed(struct api_request *req)
+static bool erase_if_unnamed(struct api_request *req)
 {
     Weir__RecordingDetails *details = NULL;
     struct recording r;
+    if (!api_catch_up(req, VIEW_LIFECYCLE, req->name)) {
+        return false;
+    }
     int rc = recording_open(req->views, req->name, broadcast_of(req), &r);
     if (rc == 0) {
         rc = recording_details_get(&r, &details);
     }
     const bool is_unnamed = rc == WEIR_ENOTFOUND || (rc == 0 && details->image == 0);
     recording_close(&r);
-    if (is_unnamed) {
-        erase_known_image(req);
-    }
+    return !is_unnamed || erase_known_image(req);
 }
 
 /* False: the request was answered. */
@@ -88,23 +78,26 @@ static bool require_editable(struct api_request *req)
 
 static void put_image(struct api_request *req)
 {
-    if (require_editable(req)) {
-        API_STEPS(req, name_new_image, store_image, catch_up_with_details, erase_if_unnamed,
-                  details_reply);
-        conversion_start(req, &artwork_screen_conversion);
+    ProtobufCBinaryData webp;
+    if (!require_editable(req) || !conversion_start(req, &artwork_screen_conversion, &webp)) {
+        return;
     }
-}
-
-static void choose_default(struct api_request *req)
-{
-    name_image(req, 0);
+    const uint32_t version = (uint32_t)env_random_u64(req->node->env) | 1;
+    if (name_image(req, version) && store_image(req, webp, version) && erase_if_unnamed(req)) {
+        details_reply(req);
+    }
 }
 
 static void delete_choice(struct api_request *req)
 {
-    if (require_editable(req)) {
-        API_STEPS(req, thumbnail_erase_image, choose_default, details_reply);
+    if (require_editable(req) && thumbnail_erase_image(req) && name_image(req, 0)) {
+        details_reply(req);
     }
+}
+
+static void erase_image_of_deleted(struct api_request *req)
+{
+    thumbnail_erase_image(req);
 }
 
 static uint64_t task_of_event(const struct view_event *event)
@@ -114,7 +107,7 @@ static uint64_t task_of_event(const struct view_event *event)
 }
 
 const struct api_job job_erase_thumbnail = {
-    .kind = TASK_ERASE_THUMBNAIL, .run = thumbnail_erase_image, .task_of_event = task_of_event};
+    .kind = TASK_ERASE_THUMBNAIL, .run = erase_image_of_deleted, .task_of_event = task_of_event};
 
 const struct endpoint api_recording_thumbnail[] = {
     API_ROW("PUT", "/api/channels/NAME/broadcasts/ID/thumbnail", API_EDITOR, AT_HOME, PURGES,

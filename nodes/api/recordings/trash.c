@@ -72,30 +72,22 @@ static bool is_of_staff(const struct api_request *req)
     return req->endpoint->right == API_STAFF;
 }
 
-static void submit(struct api_request *req, Weir__BroadcastTrash *m, uint64_t accepted)
+static bool submit(struct api_request *req, Weir__BroadcastTrash *m, uint64_t accepted)
 {
     m->broadcast_id = node_id_parse(req->id);
     m->by = api_author(req);
     m->by_staff = is_of_staff(req);
     (void)api_require_rules(req, VIEW_LIFECYCLE, req->name, VIEW_RULES_9);
-    api_old_submit(req, "broadcast", VIEW_LIFECYCLE, req->name, &m->base, accepted);
+    return api_submit(req, "broadcast", VIEW_LIFECYCLE, req->name, &m->base, accepted);
 }
 
 /* --- Into the trash --- */
 
-static void reply_trashed(struct api_request *req)
+static json_t *trashed_answer(struct api_request *req, const struct lifecycle_broadcast *b)
 {
-    struct lifecycle_broadcast b;
-    if (req->verdict == VERDICT_ORDER) {
-        api_error(req, 409, "live", "%s is still running; end it first", req->id);
-    } else if (find_broadcast(req, &b)) {
-        json_t *answer = editing_trashed_json(req->views, req->name, &b);
-        (void)json_object_set_new(answer, "purge", recording_purge_json(req->name, b.id));
-        api_prepare(req, 200, recording_add_copies(answer, req->views, req->name, &b));
-    }
-    if (req->verdict == VERDICT_OK) {
-        staff_record(req, "trash_broadcast", "", req->name, req->id);
-    }
+    json_t *answer = editing_trashed_json(req->views, req->name, b);
+    (void)json_object_set_new(answer, "purge", recording_purge_json(req->name, b->id));
+    return recording_add_copies(answer, req->views, req->name, b);
 }
 
 /* False: the request was answered. */
@@ -110,28 +102,26 @@ static bool require_trash(struct api_request *req)
 static void put_trash(struct api_request *req)
 {
     Weir__BroadcastTrash m = WEIR__BROADCAST_TRASH__INIT;
+    struct lifecycle_broadcast b;
     m.keep_ms = site_trash_ms(req->node);
-    (void)require_trash(req);
-    (void)api_find_channel(req, NULL);
-    API_STEPS(req, reply_trashed);
-    submit(req, &m, ACCEPT(EXISTS) | ACCEPT(ORDER) | ACCEPT(NOT_FOUND));
+    if (!require_trash(req) || !api_find_channel(req, NULL) ||
+        !submit(req, &m, ACCEPT(EXISTS) | ACCEPT(ORDER) | ACCEPT(NOT_FOUND))) {
+        return;
+    }
+    if (req->verdict == VERDICT_ORDER) {
+        api_error(req, 409, "live", "%s is still running; end it first", req->id);
+        return;
+    }
+    if (!find_broadcast(req, &b)) {
+        return;
+    }
+    api_prepare(req, 200, trashed_answer(req, &b));
+    if (req->verdict == VERDICT_OK) {
+        staff_record(req, "trash_broadcast", "", req->name, req->id);
+    }
 }
 
 /* --- Out of it --- */
-
-static void reply_restored(struct api_request *req)
-{
-    struct lifecycle_broadcast b;
-    if (req->verdict == VERDICT_FENCED) {
-        api_error(req, 403, "forbidden",
-                  "the staff has removed %s, so only the staff can restore it", req->id);
-    } else if (find_broadcast(req, &b)) {
-        api_prepare(req, 200, json_pack("{s:s, s:s}", "channel", req->name, "restored", req->id));
-    }
-    if (req->verdict == VERDICT_OK) {
-        staff_record(req, "restore_broadcast", "", req->name, req->id);
-    }
-}
 
 /* False: the request was answered. */
 static bool require_listed_channel(struct api_request *req)
@@ -147,26 +137,30 @@ static bool require_listed_channel(struct api_request *req)
 static void post_restore(struct api_request *req)
 {
     Weir__BroadcastTrash m = WEIR__BROADCAST_TRASH__INIT;
+    struct lifecycle_broadcast b;
     m.restore = true;
-    if (!require_listed_channel(req)) {
+    if (!require_listed_channel(req) ||
+        !submit(req, &m, ACCEPT(EXISTS) | ACCEPT(FENCED) | ACCEPT(NOT_FOUND))) {
         return;
     }
-    API_STEPS(req, reply_restored);
-    submit(req, &m, ACCEPT(EXISTS) | ACCEPT(FENCED) | ACCEPT(NOT_FOUND));
+    if (req->verdict == VERDICT_FENCED) {
+        api_error(req, 403, "forbidden",
+                  "the staff has removed %s, so only the staff can restore it", req->id);
+        return;
+    }
+    if (!find_broadcast(req, &b)) {
+        return;
+    }
+    if (req->verdict == VERDICT_OK &&
+        !staff_record(req, "restore_broadcast", "", req->name, req->id)) {
+        return;
+    }
+    api_reply(req, 200, json_pack("{s:s, s:s}", "channel", req->name, "restored", req->id));
 }
 
 static void refuse_listed(struct api_request *req)
 {
     api_error(req, 404, "not_found", "%s is not in the trash", req->id);
-}
-
-static void check_erased(struct api_request *req)
-{
-    if (req->verdict == VERDICT_FENCED) {
-        refuse_listed(req);
-    } else {
-        staff_record(req, "remove_broadcast", "", req->name, req->id);
-    }
 }
 
 static void delete_trashed(struct api_request *req)
@@ -183,10 +177,15 @@ static void delete_trashed(struct api_request *req)
     m.broadcast_id = b.id;
     m.by = api_author(req);
     m.trash_offset = b.trash.offset;
-    api_prepare(req, 200, json_pack("{s:s, s:s}", "channel", req->name, "deleted", req->id));
-    API_STEPS(req, check_erased);
-    api_old_submit(req, "broadcast", VIEW_LIFECYCLE, req->name, &m.base,
-                   ACCEPT(NOT_FOUND) | ACCEPT(FENCED));
+    if (!api_submit(req, "broadcast", VIEW_LIFECYCLE, req->name, &m.base,
+                    ACCEPT(NOT_FOUND) | ACCEPT(FENCED))) {
+        return;
+    }
+    if (req->verdict == VERDICT_FENCED) {
+        refuse_listed(req);
+    } else if (staff_record(req, "remove_broadcast", "", req->name, req->id)) {
+        api_reply(req, 200, json_pack("{s:s, s:s}", "channel", req->name, "deleted", req->id));
+    }
 }
 
 /* --- Many at once --- */
@@ -201,24 +200,27 @@ static void move_item(struct api_request *req, struct bulk_item *item, bool rest
     m.keep_ms = restores ? 0 : site_trash_ms(req->node);
     if (bulk_find_ended(req, item, &b)) {
         item->removed_offset = restores ? 0 : b.start_offset;
-        api_old_submit_noted(req, VIEW_LIFECYCLE, req->name, &m.base, &item->result);
+        api_start_submit_noted(req, VIEW_LIFECYCLE, req->name, &m.base, &item->result);
     }
 }
 
-static void trash_item(struct api_request *req, struct bulk_item *item)
+static void trash_item(struct api_request *req, struct bulk_item *item, const void *data)
 {
+    (void)data;
     move_item(req, item, false);
 }
 
-static void restore_item(struct api_request *req, struct bulk_item *item)
+static void restore_item(struct api_request *req, struct bulk_item *item, const void *data)
 {
+    (void)data;
     move_item(req, item, true);
 }
 
-static void delete_item(struct api_request *req, struct bulk_item *item)
+static void delete_item(struct api_request *req, struct bulk_item *item, const void *data)
 {
     Weir__BroadcastDelete m = WEIR__BROADCAST_DELETE__INIT;
     struct lifecycle_broadcast b;
+    (void)data;
     m.broadcast_id = item->id;
     m.by = api_author(req);
     if (!bulk_find_ended(req, item, &b)) {
@@ -236,28 +238,29 @@ static void delete_item(struct api_request *req, struct bulk_item *item)
     }
     m.trash_offset = only_trashed ? b.trash.offset : 0;
     item->removed_offset = m.has_expired ? 0 : b.start_offset;
-    api_old_submit_noted(req, VIEW_LIFECYCLE, req->name, &m.base, &item->result);
+    api_start_submit_noted(req, VIEW_LIFECYCLE, req->name, &m.base, &item->result);
 }
 
-static void change_many(struct api_request *req, bulk_change change)
+/* NULL: the request was answered. */
+static struct bulk *read_many(struct api_request *req)
 {
-    if (bulk_read(req) != NULL && api_require_rules(req, VIEW_LIFECYCLE, req->name, VIEW_RULES_9)) {
-        bulk_run(req, change);
-    }
+    struct bulk *bulk = bulk_read(req);
+    return api_require_rules(req, VIEW_LIFECYCLE, req->name, VIEW_RULES_9) ? bulk : NULL;
 }
 
 static void post_bulk_trash(struct api_request *req)
 {
-    if (require_trash(req)) {
-        change_many(req, trash_item);
+    struct bulk *bulk = require_trash(req) ? read_many(req) : NULL;
+    if (bulk != NULL) {
+        bulk_run(req, bulk, trash_item, NULL);
     }
 }
 
 static void post_bulk_restore(struct api_request *req)
 {
-    if (require_listed_channel(req)) {
-        change_many(req, restore_item);
-        API_STEPS(req, bulk_limit);
+    struct bulk *bulk = require_listed_channel(req) ? read_many(req) : NULL;
+    if (bulk != NULL && bulk_limit(req, bulk)) {
+        bulk_run(req, bulk, restore_item, NULL);
     }
 }
 
@@ -265,7 +268,10 @@ static void post_bulk_delete(struct api_request *req)
 {
     (void)api_flag(req, "only_trashed", false);
     (void)editing_keeps_reruns(req);
-    change_many(req, delete_item);
+    struct bulk *bulk = read_many(req);
+    if (bulk != NULL) {
+        bulk_run(req, bulk, delete_item, NULL);
+    }
 }
 
 /* --- Lists; the cursor is CHANNEL/ID --- */
@@ -292,24 +298,23 @@ static int list_step(struct api_list *l)
     return recordings_in_trash(l->views, only ? l->channel : channel, id, only, list_one, l);
 }
 
-static void list_answers(struct api_request *req)
-{
-    api_old_list_answers(req, "broadcasts", "broadcast");
-}
-
 static void get_trash(struct api_request *req)
 {
     if (req->name[0] != '\0' && !api_find_channel(req, NULL)) {
         return;
     }
-    if (req->name[0] == '\0' && api_old_gather(req, &home_trash)) {
-        API_STEPS(req, list_answers);
+    if (req->name[0] == '\0' && !api_is_at_home(req)) {
+        const json_t *answers = api_gather(req, &home_trash);
+        if (answers != NULL) {
+            api_list_answers(req, answers, "broadcasts", "broadcast");
+        }
         return;
     }
-    struct api_list *list = api_old_list_paged(req, "broadcasts", list_step);
+    struct api_list *list = api_list_new_paged(req, "broadcasts", list_step);
     if (list != NULL) {
         memcpy(list->channel, req->name, sizeof(list->channel));
         api_list_in_partition(list);
+        api_list_send(list);
     }
 }
 
