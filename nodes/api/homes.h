@@ -18,7 +18,7 @@ enum api_freshness {
 /* Its subject lists it (subject.h). */
 struct api_home_step {
     const char *name;
-    api_step run;
+    api_handler run;
     const struct field *takes; /* as in the row of the caller's endpoint */
     enum api_freshness freshness;
     bool is_of_ledger;         /* it needs only that topic, which may have fewer partitions */

@@ -29,8 +29,8 @@ struct run {
     bool is_done;
 };
 
-void api_start_job_request(struct api_request *req, const struct api_job *job, const char *name,
-                           uint64_t id, uint32_t wait_ms)
+bool api_job_request(struct api_request *req, const struct api_job *job, const char *name,
+                     uint64_t id, uint32_t wait_ms)
 {
     Weir__TaskStep m = WEIR__TASK_STEP__INIT;
     m.broadcast_id = id;
@@ -38,12 +38,6 @@ void api_start_job_request(struct api_request *req, const struct api_job *job, c
     m.step = TASK_REQUEST;
     m.wait_ms = wait_ms;
     api_start_submit(req, "task", VIEW_LIFECYCLE, name, &m.base, ACCEPT(EXISTS));
-}
-
-bool api_job_request(struct api_request *req, const struct api_job *job, const char *name,
-                     uint64_t id, uint32_t wait_ms)
-{
-    api_start_job_request(req, job, name, id, wait_ms);
     return api_await(req, "record");
 }
 

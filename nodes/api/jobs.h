@@ -9,7 +9,7 @@
 
 struct api_job {
     enum task_kind kind;
-    api_step run;
+    api_handler run;
     bool writes_outside;   /* as in struct task_work */
     bool ends_with_answer; /* such an answer with 200 is a success, too */
     /* For a job that follows from other state; both are NULL for one that is requested. */
@@ -28,7 +28,5 @@ void api_jobs_stop(struct api_jobs *jobs); /* may be NULL; the role frees it lat
 /* Submits the record that makes a job run after `wait_ms`. */
 bool api_job_request(struct api_request *req, const struct api_job *job, const char *name,
                      uint64_t id, uint32_t wait_ms);
-void api_start_job_request(struct api_request *req, const struct api_job *job, const char *name,
-                           uint64_t id, uint32_t wait_ms);
 
 #endif

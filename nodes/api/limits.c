@@ -257,14 +257,14 @@ bool api_limit_client(struct api_request *req, enum api_limit limit)
     return api_await(req, "limit");
 }
 
-void api_start_limit_count(struct api_request *req, enum api_limit limit, const char *subject,
-                           const char *item, const json_t *present, uint32_t max)
+bool api_limit_count(struct api_request *req, enum api_limit limit, const char *subject,
+                     const char *item, const json_t *present, uint32_t max)
 {
     char *names[RESERVATIONS_MAX];
     Weir__Reservation m = WEIR__RESERVATION__INIT;
     if (json_array_size(present) >= max) {
         refuse(req, limit, max, 0);
-        return;
+        return api_await(req, "limit");
     }
     assert(max <= RESERVATIONS_MAX);
     for (; m.n_present < json_array_size(present); m.n_present++) {
@@ -277,12 +277,6 @@ void api_start_limit_count(struct api_request *req, enum api_limit limit, const 
     m.max = max;
     m.seconds = VISIBLE_S;
     reserve(req, limit, subject, m);
-}
-
-bool api_limit_count(struct api_request *req, enum api_limit limit, const char *subject,
-                     const char *item, const json_t *present, uint32_t max)
-{
-    api_start_limit_count(req, limit, subject, item, present, max);
     return api_await(req, "limit");
 }
 
@@ -292,13 +286,6 @@ void api_start_limit_release(struct api_request *req, enum api_limit limit, cons
     Weir__Reservation m = WEIR__RESERVATION__INIT;
     m.item = message_text(item);
     reserve(req, limit, subject, m);
-}
-
-bool api_limit_release(struct api_request *req, enum api_limit limit, const char *subject,
-                       const char *item)
-{
-    api_start_limit_release(req, limit, subject, item);
-    return api_await(req, "limit");
 }
 
 void api_limit_endpoint(struct api_request *req)

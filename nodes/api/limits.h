@@ -64,11 +64,7 @@ void api_start_limit_client(struct api_request *req, enum api_limit limit);
 /* A number of things. `present` lists those that exist, as texts or as objects with an `id`. */
 bool api_limit_count(struct api_request *req, enum api_limit limit, const char *subject,
                      const char *item, const json_t *present, uint32_t max);
-void api_start_limit_count(struct api_request *req, enum api_limit limit, const char *subject,
-                           const char *item, const json_t *present, uint32_t max);
 /* For a thing that is deleted. */
-bool api_limit_release(struct api_request *req, enum api_limit limit, const char *subject,
-                       const char *item);
 void api_start_limit_release(struct api_request *req, enum api_limit limit, const char *subject,
                              const char *item);
 /* The rate that applies to all requests to this endpoint, if it has one. */

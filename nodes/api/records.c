@@ -192,14 +192,6 @@ void api_start_submit_counted(struct api_request *req, const char *what, enum vi
     submit(req, &model, topic, name, message);
 }
 
-bool api_submit_counted(struct api_request *req, const char *what, enum view_topic topic,
-                        const char *name, const ProtobufCMessage *message, uint64_t accepted,
-                        struct metric *counter)
-{
-    api_start_submit_counted(req, what, topic, name, message, accepted, counter);
-    return api_await(req, "record");
-}
-
 void api_start_submit_beside(struct api_request *req, const char *what, enum view_topic topic,
                              const char *name, const ProtobufCMessage *message)
 {
@@ -310,14 +302,9 @@ bool api_catch_up_partition(struct api_request *req, enum view_topic topic, uint
     return api_await(req, "views");
 }
 
-void api_start_try_catch_up(struct api_request *req, enum view_topic topic, const char *key)
-{
-    start_barrier(req, topic, views_partition(req->views, topic, key), true);
-}
-
 bool api_try_catch_up(struct api_request *req, enum view_topic topic, const char *key)
 {
-    api_start_try_catch_up(req, topic, key);
+    start_barrier(req, topic, views_partition(req->views, topic, key), true);
     return api_await(req, "views");
 }
 

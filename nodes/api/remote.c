@@ -139,7 +139,7 @@ bool api_call_with(struct api_request *req, const struct config_node *to,
 {
     struct calling calling = {.req = req, .take = take, .data = data};
     if (!api_wait(req)) {
-        return false;
+        return api_await(req, "operations");
     }
     return await_calling(&calling,
                          call_node(req->node, to, request, on_called, &calling, &calling.call));
@@ -195,7 +195,7 @@ bool api_fanout(struct api_request *req, const ProtobufCMessage *request,
     const struct fanout_events own = {&calling, wants_target, on_target_replied, on_all_replied};
     assert(events.done == NULL);
     if (!api_wait(req)) {
-        return false;
+        return api_await(req, "operations");
     }
     return await_calling(&calling, fanout_start(req->node, request, &own, &calling.fanout));
 }

@@ -63,7 +63,7 @@ static void respond(struct api_request *req, int status, struct http_body *body,
 static void reply(struct api_request *req, int status, json_t *json, const char *access,
                   const char *headers)
 {
-    api_step before_error = req->before_error;
+    api_handler before_error = req->before_error;
     req->before_error = NULL;
     const char *message = json_string_value(json_object_get(json, "message"));
     if (!req->answered && status >= 400 && message != NULL) {

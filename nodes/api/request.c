@@ -89,26 +89,12 @@ static void request_free(struct api_request *req)
 
 /* --- Running --- */
 
-void api_push_steps(struct api_request *req, const api_step *steps)
+bool api_run(struct api_request *req, api_handler handler)
 {
-    unsigned n = 0;
-    while (steps[n] != NULL) {
-        n++;
+    if (!req->answered) {
+        handler(req);
     }
-    assert(req->n_steps + n <= API_STEPS_MAX);
-    while (n > 0) {
-        req->steps[req->n_steps++] = steps[--n];
-    }
-}
-
-bool api_run(struct api_request *req, api_step handler)
-{
-    const unsigned floor = req->n_steps;
-    API_STEPS(req, handler);
-    while (api_await(req, "operations") && req->n_steps > floor) {
-        req->steps[--req->n_steps](req);
-    }
-    return !req->answered;
+    return api_await(req, "operations");
 }
 
 static void finish(struct api_request *req)
@@ -132,9 +118,7 @@ static void run_on_fiber(void *data)
     if (!req->answered) {
         start.handler(req, start.data);
     }
-    while (api_await(req, "operations") && req->n_steps > 0) {
-        req->steps[--req->n_steps](req);
-    }
+    api_await(req, "operations");
     finish(req);
 }
 
@@ -151,7 +135,7 @@ void api_request_start_with(struct api_request *req,
 
 static void run_plain(struct api_request *req, void *handler)
 {
-    (*(const api_step *)handler)(req);
+    (*(const api_handler *)handler)(req);
 }
 
 static void on_disconnect(void *data, struct http_exchange *ex)
@@ -177,12 +161,12 @@ struct api_request *api_request_new(struct api *api, const struct endpoint *endp
     return req;
 }
 
-void api_request_start(struct api_request *req, api_step handler)
+void api_request_start(struct api_request *req, api_handler handler)
 {
     api_request_start_with(req, run_plain, &handler);
 }
 
-void api_request_run(const struct endpoint_call *call, api_step handler)
+void api_request_run(const struct endpoint_call *call, api_handler handler)
 {
     struct api_request *req = api_request_new(call->role, call->endpoint);
     if (req == NULL) {

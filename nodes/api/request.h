@@ -35,7 +35,6 @@
 #include "views/accounts/private.h"
 
 #define API_WAITING_MAX 1024 /* requests; more get 503 */
-#define API_STEPS_MAX   32
 
 struct api_who {
     char user[NAME_LEN_MAX + 1];    /* "": the cluster secret */
@@ -54,7 +53,7 @@ enum api_outcome { API_SUCCEEDED, API_REFUSED, API_FAILED };
 
 struct api_home_step;
 struct metric;
-typedef void (*api_step)(struct api_request *req);
+typedef void (*api_handler)(struct api_request *req);
 struct api_request {
     struct api *api;
     const struct node *node;
@@ -65,22 +64,19 @@ struct api_request {
     struct api_who who;                                /* unless the endpoint is for anyone */
     json_t *body;             /* an object, if the endpoint takes members */
     struct account_user user; /* that the request is about: api_find_user */
-    void *state;              /* of the endpoint's steps: api_state */
     json_t *prepared;         /* api_prepare */
     bool answered;
     int status;             /* of its answer in JSON; 0: none */
     char problem[160];      /* the message of that answer, if it is an error; shortened */
     const char *error_page; /* not NULL: a browser is sent there instead of getting status 5xx */
     bool tolerant;          /* the main change is made: errors of further records are only logged */
-    api_step before_error;  /* may be NULL; it runs once, and may give another answer */
-    const char *headers;    /* static lines for any answer in JSON; may be NULL */
+    api_handler before_error; /* may be NULL; it runs once, and may give another answer */
+    const char *headers;      /* static lines for any answer in JSON; may be NULL */
 
     struct metric *const *counters; /* by outcome; not NULL: the answer is counted there */
 
     struct shared_bans *shared_bans;       /* moderation/shared_bans.h */
     bool over_limit;                       /* of a tolerant request (limits.h) */
-    struct api_budget *budget;             /* recordings/budget.c */
-    struct owned_walk *owned;              /* accounts/owned.c */
     struct task *task;                     /* jobs.h; NULL: it has a client */
     const struct api_home_step *home_step; /* homes.h; NULL: no call has started it */
     uint32_t partition, n_partitions;      /* of that step */
@@ -92,12 +88,8 @@ struct api_request {
 
     enum verdict verdict; /* of the last record */
     int64_t detail;       /* of its event */
-    int remote_status;    /* api_fetch: HTTP, or an error. A call: 0, or an error. */
-    json_t *remote;       /* its answer; may be NULL */
 
     /* Internals */
-    api_step steps[API_STEPS_MAX]; /* a stack */
-    unsigned n_steps;
     struct fiber *fiber; /* NULL: it has not started */
     bool is_local_step;  /* it is counted apart, because its caller waits too */
     struct list link, possessions;
@@ -107,21 +99,19 @@ struct api_request {
 
 /* --- Running and waiting (request.c) --- */
 
-#define API_STEPS(req, ...) api_push_steps(req, (const api_step[]){__VA_ARGS__, NULL})
-void api_push_steps(struct api_request *req, const api_step *steps);
 /* Creates the request, and runs the handler. */
-void api_request_run(const struct endpoint_call *call, api_step handler);
+void api_request_run(const struct endpoint_call *call, api_handler handler);
 /* The same in two parts, for a request without a client. NULL: out of memory. */
 struct api_request *api_request_new(struct api *api, const struct endpoint *endpoint);
 extern const struct endpoint api_no_route; /* for those */
 /* The request may be freed when these return. An answered one runs no handler. */
-void api_request_start(struct api_request *req, api_step handler);
+void api_request_start(struct api_request *req, api_handler handler);
 void api_request_start_with(struct api_request *req,
                             void (*handler)(struct api_request *req, void *data), void *data);
 /* Cancels all requests, for the end of the role. */
 void api_requests_cancel(struct api *api);
 /* Calls a handler unless the request is answered, and waits for what that has started. */
-bool api_run(struct api_request *req, api_step handler);
+bool api_run(struct api_request *req, api_handler handler);
 
 /* Begins an operation, whose callback calls api_resume. False: the request was answered, now or
  * before, and the operation must not start. */
@@ -269,9 +259,6 @@ bool api_submit(struct api_request *req, const char *what, enum view_topic topic
 void api_start_submit(struct api_request *req, const char *what, enum view_topic topic,
                       const char *name, const ProtobufCMessage *message, uint64_t accepted);
 /* The same, and adds 1 to `counter` if the verdict is OK. It may be NULL. */
-bool api_submit_counted(struct api_request *req, const char *what, enum view_topic topic,
-                        const char *name, const ProtobufCMessage *message, uint64_t accepted,
-                        struct metric *counter);
 void api_start_submit_counted(struct api_request *req, const char *what, enum view_topic topic,
                               const char *name, const ProtobufCMessage *message, uint64_t accepted,
                               struct metric *counter);
@@ -298,7 +285,6 @@ void api_start_catch_up_partition(struct api_request *req, enum view_topic topic
                                   uint32_t partition);
 /* The same for a key. After a failure, the request goes on with what this node has. */
 bool api_try_catch_up(struct api_request *req, enum view_topic topic, const char *key);
-void api_start_try_catch_up(struct api_request *req, enum view_topic topic, const char *key);
 
 /* The personal data of req->user. The record belongs to the request; NULL: none, or it was
  * answered. */
@@ -371,7 +357,5 @@ bool api_credential(const struct api_request *req, struct pass *ret);
 bool api_is_from_elsewhere(const struct api_request *req);
 /* False for a request of another site's page, which was answered with 403. */
 bool api_require_own_origin(struct api_request *req);
-
-#include "nodes/api/old.h"
 
 #endif

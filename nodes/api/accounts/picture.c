@@ -20,7 +20,7 @@ static void put_picture(struct api_request *req)
         "long as wide",
         "this is no JPEG, PNG, WebP or GIF picture, or it is damaged"};
     Weir__PrivatePicture m = WEIR__PRIVATE_PICTURE__INIT;
-    if (api_find_self(req) && conversion_start(req, &kind, &m.jpeg) &&
+    if (api_find_self(req) && conversion_run(req, &kind, &m.jpeg) &&
         api_put_personal(req, &m.base)) {
         reply_user(req, req->who.user);
     }

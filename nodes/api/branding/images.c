@@ -57,7 +57,7 @@ static void put_logo(struct api_request *req)
         "this picture is too large or too narrow: up to 50 megapixels, and 10 to 1", UNREADABLE};
     ProtobufCBinaryData both;
     if (api_require_rules(req, VIEW_PRIVATE, "", VIEW_RULES_10) &&
-        conversion_start(req, &kind, &both) && store_logo(req, both)) {
+        conversion_run(req, &kind, &both) && store_logo(req, both)) {
         reply_path(req);
     }
 }
@@ -69,7 +69,7 @@ static void put_cover(struct api_request *req)
         "this picture is too large or too narrow: up to 50 megapixels, and 12 to 1", UNREADABLE};
     ProtobufCBinaryData webp;
     if (!api_require_rules(req, VIEW_PRIVATE, "", VIEW_RULES_15) ||
-        !conversion_start(req, &kind, &webp)) {
+        !conversion_run(req, &kind, &webp)) {
         return;
     }
     start_store(req, SITE_COVER, webp);

@@ -250,8 +250,8 @@ static void put_track(struct api_request *req)
         (void)str_print(argument, sizeof(argument), "=%s", encoding);
     }
     ProtobufCBinaryData result;
-    if (!conversion_start_of(req, &kind, encoding != NULL ? argument : language, "captions",
-                             "file with captions", &result)) {
+    if (!conversion_run_of(req, &kind, encoding != NULL ? argument : language, "captions",
+                           "file with captions", &result)) {
         return;
     }
     struct track_upload u = {0};

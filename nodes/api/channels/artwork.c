@@ -69,7 +69,7 @@ static void put_picture(struct api_request *req)
     const struct artwork_kind *kind = find_kind(req);
     ProtobufCBinaryData webp;
     if (kind != NULL && api_require_rules(req, VIEW_PRIVATE, "", kind->rules) &&
-        conversion_start(req, &kind->conversion, &webp) && store_picture(req, webp)) {
+        conversion_run(req, &kind->conversion, &webp) && store_picture(req, webp)) {
         reply_artwork(req);
     }
 }

@@ -90,9 +90,9 @@ static bool read_result(struct api_request *req, const struct conversion *c,
     return !req->answered;
 }
 
-bool conversion_start_of(struct api_request *req, const struct conversion_kind *kind,
-                         const char *argument, const char *code, const char *noun,
-                         ProtobufCBinaryData *ret_result)
+bool conversion_run_of(struct api_request *req, const struct conversion_kind *kind,
+                       const char *argument, const char *code, const char *noun,
+                       ProtobufCBinaryData *ret_result)
 {
     size_t n = 0;
     uint8_t size[4];
@@ -125,9 +125,9 @@ bool conversion_start_of(struct api_request *req, const struct conversion_kind *
     return api_sleep(req, TIMEOUT_US) && read_result(req, c, ret_result);
 }
 
-bool conversion_start(struct api_request *req, const struct conversion_kind *kind,
-                      ProtobufCBinaryData *ret_result)
+bool conversion_run(struct api_request *req, const struct conversion_kind *kind,
+                    ProtobufCBinaryData *ret_result)
 {
-    return conversion_start_of(req, kind, NULL, "picture", "picture", ret_result) &&
+    return conversion_run_of(req, kind, NULL, "picture", "picture", ret_result) &&
            budget_charge_log(req, ret_result->len);
 }

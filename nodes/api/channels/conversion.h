@@ -16,12 +16,12 @@ extern const struct conversion_kind artwork_screen_conversion;
 
 /* Converts the request's body, waits for that, and charges the result to a budget
  * (recordings/budget.h). The result belongs to the request. False: the request is answered. */
-bool conversion_start(struct api_request *req, const struct conversion_kind *kind,
-                      ProtobufCBinaryData *ret_result);
+bool conversion_run(struct api_request *req, const struct conversion_kind *kind,
+                    ProtobufCBinaryData *ret_result);
 /* The same for a file that is no picture, without the charge. Errors have this code, and call it by
  * this noun. */
-bool conversion_start_of(struct api_request *req, const struct conversion_kind *kind,
-                         const char *argument, const char *code, const char *noun,
-                         ProtobufCBinaryData *ret_result);
+bool conversion_run_of(struct api_request *req, const struct conversion_kind *kind,
+                       const char *argument, const char *code, const char *noun,
+                       ProtobufCBinaryData *ret_result);
 
 #endif

@@ -75,7 +75,7 @@ static void put_emote(struct api_request *req)
         "expected a JPEG, PNG, GIF or still WebP picture of up to 4096 by 4096 pixels"};
     const uint32_t tier = (uint32_t)api_query_number(req, "tier", 0);
     ProtobufCBinaryData webp;
-    if (!check_change(req) || !conversion_start(req, &kind, &webp)) {
+    if (!check_change(req) || !conversion_run(req, &kind, &webp)) {
         return;
     }
     if (list_emote(req, tier) && store_picture(req, webp) && list_emote(req, tier)) {

@@ -79,7 +79,7 @@ static bool require_editable(struct api_request *req)
 static void put_image(struct api_request *req)
 {
     ProtobufCBinaryData webp;
-    if (!require_editable(req) || !conversion_start(req, &artwork_screen_conversion, &webp)) {
+    if (!require_editable(req) || !conversion_run(req, &artwork_screen_conversion, &webp)) {
         return;
     }
     const uint32_t version = (uint32_t)env_random_u64(req->node->env) | 1;

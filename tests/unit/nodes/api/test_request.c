@@ -23,7 +23,7 @@ static struct api_request *waiting;
 static char trace[16]; /* a letter for each stage and release */
 static int status;
 static struct http_body *answer;
-static api_step chosen_handler; /* of /api/chosen */
+static api_handler chosen_handler; /* of /api/chosen */
 
 static void note(char letter)
 {
@@ -259,7 +259,7 @@ static void slices__let_other_work_run_and_end_with_their_client(void **state)
     assert_string_equal(trace, "21");
 }
 
-static int run_handler(api_step handler)
+static int run_handler(api_handler handler)
 {
     memset(trace, 0, sizeof(trace));
     status = 0;
