@@ -1,5 +1,7 @@
 #include "nodes/api/field_error.h"
 
+#include "nodes/runtime/json/build.h"
+
 void api_field_error(struct api_request *req, const char *field, int status, const char *code,
                      const char *fmt, ...)
 {
@@ -8,5 +10,6 @@ void api_field_error(struct api_request *req, const char *field, int status, con
     json_t *message = api_message(fmt, args);
     va_end(args);
     api_reply(req, status,
-              json_pack("{s:s, s:o, s:s}", "error", code, "message", message, "field", field));
+              JSON_OBJECT(JSON_TEXT("error", code), JSON_TAKE("message", message),
+                          JSON_TEXT("field", field)));
 }

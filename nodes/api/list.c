@@ -7,6 +7,7 @@
 #include "base/text/strbuf.h"
 #include "nodes/api/homes.h"
 #include "nodes/api/slices.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/runtime/json/dump.h"
 
 #define SLICE_ITEMS 64  /* half a millisecond */
@@ -68,7 +69,7 @@ int api_list_add(struct api_list *l, json_t *item, const char *cursor)
         return 1;
     }
     bool member = l->bracket == '{';
-    json_t *whole = member && item != NULL ? json_pack("{s:o}", cursor, item) : item;
+    json_t *whole = member && item != NULL ? JSON_OBJECT(JSON_TAKE(cursor, item)) : item;
     char *text = whole == NULL ? NULL : json_dump_printable(whole);
     json_decref(whole);
     if (text == NULL) {
@@ -127,7 +128,7 @@ static void put_next(struct api_list *l)
     char sealed[SEAL_TEXT_MAX];
     if (!l->is_cut) {
         bytes_printf(&l->out, ",\"next\":\"%s\"", l->cursor);
-    } else if (seal_to_text(&l->req->api->seal, json_pack("{s:s}", SEALED_MEMBER, l->cursor),
+    } else if (seal_to_text(&l->req->api->seal, JSON_OBJECT(JSON_TEXT(SEALED_MEMBER, l->cursor)),
                             sealed)) {
         bytes_printf(&l->out, ",\"next\":\"%c%s\"", SEALED_MARK, sealed);
     } else {

@@ -9,6 +9,7 @@
 #include "config/redact.h"
 #include "nodes/api/homes.h"
 #include "nodes/api/slices.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/runtime/json/dump.h"
 #include "views/stop/stop.h"
 
@@ -173,14 +174,14 @@ void api_error(struct api_request *req, int status, const char *code, const char
     va_start(args, fmt);
     json_t *message = api_message(fmt, args);
     va_end(args);
-    api_reply(req, status, json_pack("{s:s, s:o}", "error", code, "message", message));
+    api_reply(req, status, JSON_OBJECT(JSON_TEXT("error", code), JSON_TAKE("message", message)));
 }
 
 void api_error_later(struct api_request *req, uint64_t us, int status, const char *code,
                      const char *text)
 {
     if (us == 0 || api_sleep(req, us)) {
-        api_reply(req, status, json_pack("{s:s, s:s}", "error", code, "message", text));
+        api_reply(req, status, JSON_OBJECT(JSON_TEXT("error", code), JSON_TEXT("message", text)));
     }
 }
 

@@ -7,6 +7,7 @@
 #include "nodes/api/accounts/setup.h"
 #include "nodes/api/encoder_urls.h"
 #include "nodes/api/payments/payments.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/services/forwarding/forward.h"
 #include "nodes/services/relays/relays.h"
 #include "nodes/site/branding.h"
@@ -81,17 +82,20 @@ void site_buyer_url(const struct api_request *req, char ret_url[CONFIG_URL_MAX])
 static void get_site(struct api_request *req)
 {
     const struct config *config = req->node->config;
-    api_reply(req, 200,
-              json_pack("{s:s, s:s*, s:b, s:o, s:o*, s:b, s:o, s:s, s:o, s:b, s:b}", "signup",
-                        policy_signup_modes[policy_signup(req->node)], "provider",
-                        req->api->oidc != NULL ? config->oidc_name : NULL, "mail",
-                        config->mail_server[0] != '\0', "servers", encoder_urls(req), "payments",
-                        payments_json(req->api, NULL), "setup_used", setup_is_used(req->api),
-                        "settings", site_public_json(req->node), "streamers",
-                        policy_streamer_modes[policy_streamers(req->node)], "categories",
-                        policy_categories_json(req->node), "categories_fixed",
-                        policy_categories_are_fixed(req->node), "sso_managed",
-                        policy_sso_manages(req->node)));
+    api_reply(
+        req, 200,
+        JSON_OBJECT(JSON_TEXT("signup", policy_signup_modes[policy_signup(req->node)]),
+                    JSON_TEXT_IF_ANY("provider", req->api->oidc != NULL ? config->oidc_name : NULL),
+                    JSON_FLAG("mail", config->mail_server[0] != '\0'),
+                    JSON_TAKE("servers", encoder_urls(req)),
+                    JSON_WHEN(req->api->payments != NULL,
+                              JSON_TAKE("payments", payments_json(req->api, NULL))),
+                    JSON_FLAG("setup_used", setup_is_used(req->api)),
+                    JSON_TAKE("settings", site_public_json(req->node)),
+                    JSON_TEXT("streamers", policy_streamer_modes[policy_streamers(req->node)]),
+                    JSON_TAKE("categories", policy_categories_json(req->node)),
+                    JSON_FLAG("categories_fixed", policy_categories_are_fixed(req->node)),
+                    JSON_FLAG("sso_managed", policy_sso_manages(req->node))));
 }
 
 const struct endpoint api_site[] = {

@@ -9,6 +9,7 @@
 #include "nodes/api/accounts/password.h"
 #include "nodes/api/accounts/session.h"
 #include "nodes/api/notify/mailer.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/site/shown_name.h"
 
 #define SEALED_MAX     1024
@@ -83,9 +84,9 @@ bool email_verified(struct api *api, const struct account_user *user,
 json_t *email_json(struct api_request *req)
 {
     const struct addresses a = addresses_of(req->api, &req->user);
-    return json_pack("{s:s, s:b, s:s}", "email", newest_of(&a), "verified",
-                     a.verified && a.pending[0] == '\0', "confirmed_email",
-                     a.verified ? a.main : "");
+    return JSON_OBJECT(JSON_TEXT("email", newest_of(&a)),
+                       JSON_FLAG("verified", a.verified && a.pending[0] == '\0'),
+                       JSON_TEXT("confirmed_email", a.verified ? a.main : ""));
 }
 
 static ProtobufCBinaryData seal_address(struct api_request *req, const char *address)
@@ -229,7 +230,7 @@ static void post_verify(struct api_request *req)
     }
     tell_old_address(req, &old, now.main);
     if (store(req, &now)) {
-        api_reply(req, 200, json_pack("{s:s, s:b}", "user", req->name, "verified", 1));
+        api_reply(req, 200, JSON_OBJECT(JSON_TEXT("user", req->name), JSON_FLAG("verified", true)));
     }
 }
 

@@ -14,6 +14,7 @@
 #include "nodes/api/field_error.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/moderation/staff.h"
+#include "nodes/runtime/json/build.h"
 
 #define STEPS_AROUND   1 /* clocks of phones differ */
 #define SECRET_BYTES   20
@@ -183,7 +184,8 @@ static void store_with_recovery(struct api_request *req, const Weir__PrivateFact
     f.n_recovery = RECOVERY_CODES;
     if (api_put_personal(req, &f.base)) {
         api_reply(req, 201,
-                  json_pack("{s:b, s:o}", "enabled", 1, "recovery_codes", json_incref(codes)));
+                  JSON_OBJECT(JSON_FLAG("enabled", true),
+                              JSON_TAKE("recovery_codes", json_incref(codes))));
     }
 }
 
@@ -221,7 +223,8 @@ static void post_factor(struct api_request *req)
     f.secret = api_seal(req, secret, sizeof(secret));
     sodium_memzero(secret, sizeof(secret));
     if (api_put_personal(req, &f.base)) {
-        api_reply(req, 201, json_pack("{s:s, s:o}", "secret", text, "url", factor_url(req, text)));
+        api_reply(req, 201,
+                  JSON_OBJECT(JSON_TEXT("secret", text), JSON_TAKE("url", factor_url(req, text))));
     }
 }
 
@@ -252,7 +255,7 @@ static void post_confirm(struct api_request *req)
     } else if (!f->confirmed) {
         confirm_factor(req);
     } else if (factor_require(req)) {
-        api_reply(req, 201, json_pack("{s:b}", "enabled", 1));
+        api_reply(req, 201, JSON_OBJECT(JSON_FLAG("enabled", true)));
     }
 }
 
@@ -272,7 +275,7 @@ static void post_recovery(struct api_request *req)
 static void erase_and_reply(struct api_request *req, int status)
 {
     if (api_clear_personal(req, PRIVATE_BODY(FACTOR))) {
-        api_reply(req, status, json_pack("{s:b}", "enabled", 0));
+        api_reply(req, status, JSON_OBJECT(JSON_FLAG("enabled", false)));
     }
 }
 

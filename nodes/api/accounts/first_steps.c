@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "nodes/api/request.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/site/policy/policy.h"
 #include "views/accounts/audience.h"
 #include "views/accounts/groups.h"
@@ -28,8 +29,9 @@ static int stop_at_group(void *unused, const struct account_group *group)
 
 static void add_step(json_t *steps, const char *name, bool is_done, bool is_optional)
 {
-    (void)json_array_append_new(steps, json_pack("{s:s, s:b, s:b}", "name", name, "done", is_done,
-                                                 "optional", is_optional));
+    (void)json_array_append_new(steps,
+                                JSON_OBJECT(JSON_TEXT("name", name), JSON_FLAG("done", is_done),
+                                            JSON_FLAG("optional", is_optional)));
 }
 
 static int add_steps(const struct api_request *req, bool is_school, json_t *steps)
@@ -66,9 +68,9 @@ static void get_first_steps(struct api_request *req)
     bool has_purpose = site_setting_get(req->node, "purpose", &purpose);
     json_t *steps = json_array();
     int rc = add_steps(req, strcmp(purpose.text, "school") == 0, steps);
-    api_reply_query(
-        req, rc, "channels",
-        json_pack("{s:o, s:s*}", "steps", steps, "purpose", has_purpose ? purpose.text : NULL));
+    api_reply_query(req, rc, "channels",
+                    JSON_OBJECT(JSON_TAKE("steps", steps),
+                                JSON_TEXT_IF_ANY("purpose", has_purpose ? purpose.text : NULL)));
 }
 
 const struct endpoint api_first_steps[] = {

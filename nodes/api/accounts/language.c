@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "nodes/runtime/json/build.h"
+
 #define LETTERS "abcdefghijklmnopqrstuvwxyz"
 
 /* The code at the start of a text: "pt" of "pt-BR,en;q=0.8". */
@@ -49,7 +51,7 @@ static void put_language(struct api_request *req)
     }
     m.language = language.code;
     if (api_put_personal(req, &m.base)) {
-        api_reply(req, 200, json_pack("{s:s}", "language", language.code));
+        api_reply(req, 200, JSON_OBJECT(JSON_TEXT("language", language.code)));
     }
 }
 

@@ -10,6 +10,7 @@
 #include "nodes/api/moderation/staff.h"
 #include "nodes/api/slices.h"
 #include "nodes/api/sso/grant.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/site/shown_name.h"
 #include "views/ties/ties.h"
 
@@ -34,12 +35,12 @@ static json_t *profile_json(struct api_request *req, enum account_role role)
     char identity[IDENTITY_SIZE];
     json_t *channels = json_array();
     channels_in_use(req, channels);
-    json_t *profile =
-        json_pack("{s:s, s:s, s:I, s:s, s:o, s:o, s:b, s:b, s:b}", "user", u->name, "display_name",
-                  u->display_name, "created_ms", (json_int_t)u->created_ms, "role",
-                  account_role_name(role), "suspended_channels", suspensions_json(req, channels),
-                  "channels", channels, "provider", identity_of(req->api, u, identity), "factor",
-                  factor_is_on(req), "has_password", password_is_in_use(req));
+    json_t *profile = JSON_OBJECT(
+        JSON_TEXT("user", u->name), JSON_TEXT("display_name", u->display_name),
+        JSON_INT("created_ms", u->created_ms), JSON_TEXT("role", account_role_name(role)),
+        JSON_TAKE("suspended_channels", suspensions_json(req, channels)),
+        JSON_TAKE("channels", channels), JSON_FLAG("provider", identity_of(req->api, u, identity)),
+        JSON_FLAG("factor", factor_is_on(req)), JSON_FLAG("has_password", password_is_in_use(req)));
     (void)json_object_set_new(profile, "sso_only", json_boolean(sso_control(req) == SSO_MANAGED));
     (void)json_object_set_new(profile, "sso_streamer",
                               json_boolean(grant_allows_streaming(req->api, u->name)));
@@ -122,7 +123,7 @@ static void get_roles(struct api_request *req)
     json_t *roles = json_array();
     add_roles(req, all, TIE_ACCEPTED, roles);
     add_roles(req, all, TIE_UNANSWERED, roles);
-    api_reply_with(req, 200, json_pack("{s:o}", "roles", roles), "");
+    api_reply_with(req, 200, JSON_OBJECT(JSON_TAKE("roles", roles)), "");
 }
 
 const struct endpoint api_me[] = {

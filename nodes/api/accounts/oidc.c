@@ -15,6 +15,7 @@
 #include "nodes/api/sso/provider.h"
 #include "nodes/api/sso/rights.h"
 #include "nodes/runtime/cookie.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/site/policy/sso.h"
 #include "nodes/site/secrets/pass.h"
 
@@ -194,13 +195,14 @@ static void send_to_provider(struct api_request *req)
     struct pass login;
     bool connects = is_script(req) && api_credential(req, &login);
     (void)make_cookie(req, VISIT_COOKIE, VISIT_S,
-                      json_pack("{s:s, s:s, s:s, s:s, s:s}", "state", state, "nonce", nonce,
-                                "verifier", verifier, "user", req->who.user, "token",
-                                connects ? login.token : ""),
+                      JSON_OBJECT(JSON_TEXT("state", state), JSON_TEXT("nonce", nonce),
+                                  JSON_TEXT("verifier", verifier), JSON_TEXT("user", req->who.user),
+                                  JSON_TEXT("token", connects ? login.token : "")),
                       cookie);
     bool made = api_check(req, bytes_error(&place), "log-in");
     if (made && is_script(req)) {
-        api_reply_with(req, 200, json_pack("{s:s}", "location", (const char *)place.data), cookie);
+        api_reply_with(req, 200, JSON_OBJECT(JSON_TEXT("location", (const char *)place.data)),
+                       cookie);
     } else if (made) {
         api_redirect(req, (const char *)place.data, cookie);
     }
@@ -367,11 +369,12 @@ static bool make_person_cookie(struct api_request *req, const struct oidc_person
                                char ret_line[COOKIE_LINE_MAX])
 {
     return make_cookie(req, PERSON_COOKIE, PERSON_S,
-                       json_pack("{s:s, s:s, s:s, s:s, s:O*, s:i, s:I}", "identity", p->identity,
-                                 "email", p->email, "refresh_token", p->proof.refresh_token,
-                                 "session", p->proof.session, "values", p->proof.values, "sources",
-                                 (int)p->proof.sources, "confirmed_ms",
-                                 (json_int_t)p->proof.confirmed_ms),
+                       JSON_OBJECT(JSON_TEXT("identity", p->identity), JSON_TEXT("email", p->email),
+                                   JSON_TEXT("refresh_token", p->proof.refresh_token),
+                                   JSON_TEXT("session", p->proof.session),
+                                   JSON_SHARE_IF_ANY("values", p->proof.values),
+                                   JSON_INT("sources", p->proof.sources),
+                                   JSON_INT("confirmed_ms", p->proof.confirmed_ms)),
                        ret_line);
 }
 
@@ -475,7 +478,7 @@ static void disconnect(struct api_request *req)
         sso_rights_start_apply(req, api_own_json(req, json_object()));
     }
     if (api_await(req, "record") && erase_connection(req) && sso_set_state(req, SSO_CONFIRMED)) {
-        api_reply(req, 200, json_pack("{s:s}", "user", req->user.name));
+        api_reply(req, 200, JSON_OBJECT(JSON_TEXT("user", req->user.name)));
     }
 }
 

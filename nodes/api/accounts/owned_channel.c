@@ -16,6 +16,7 @@
 #include "nodes/api/statistics/owned.h"
 #include "nodes/api/uploads/uploads.h"
 #include "nodes/api/webhooks/webhooks.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/services/encoders/refusal.h"
 #include "nodes/site/channel_settings.h"
 #include "nodes/site/stream_settings.h"
@@ -47,7 +48,7 @@ static json_t *refusal_json(struct api_request *req)
     if (!refusal_stored(req->node, req->name, &last)) {
         return json_null();
     }
-    return json_pack("{s:s, s:I}", "reason", last.reason, "at_ms", (json_int_t)last.at_ms);
+    return JSON_OBJECT(JSON_TEXT("reason", last.reason), JSON_INT("at_ms", last.at_ms));
 }
 
 /* `kind` is its word in the URL. */
@@ -56,9 +57,10 @@ static json_t *video_json(const struct api_request *req, const char *kind, uint6
 {
     char site[CONFIG_URL_MAX];
     site_url(req->node, site);
-    return json_pack("{s:o, s:s, s:I, s:o}", "id", json_sprintf("%016" PRIx64, id), "title", title,
-                     "time_ms", (json_int_t)time_ms, "url",
-                     json_sprintf("%s/%s/%s/%016" PRIx64, site, req->name, kind, id));
+    return JSON_OBJECT(
+        JSON_TAKE("id", json_sprintf("%016" PRIx64, id)), JSON_TEXT("title", title),
+        JSON_INT("time_ms", time_ms),
+        JSON_TAKE("url", json_sprintf("%s/%s/%s/%016" PRIx64, site, req->name, kind, id)));
 }
 
 /* Takes `video`, and adds what is stored about that recording. The captions of one in the trash
@@ -185,8 +187,8 @@ static json_t *emotes_json(struct api_request *req)
 
 static json_t *room_json(struct api_request *req)
 {
-    return json_pack("{s:o, s:o}", "filters", policy_names(req, CHAT_BODY(FILTER), "pattern"),
-                     "ban_lists", policy_names(req, CHAT_BODY(BAN_LIST), "channel"));
+    return JSON_OBJECT(JSON_TAKE("filters", policy_names(req, CHAT_BODY(FILTER), "pattern")),
+                       JSON_TAKE("ban_lists", policy_names(req, CHAT_BODY(BAN_LIST), "channel")));
 }
 
 static json_t *goal_json(struct api_request *req)
@@ -195,7 +197,7 @@ static json_t *goal_json(struct api_request *req)
     if (ledger_goal_of(req->views, req->name, &g) != 0) {
         return json_null();
     }
-    return json_pack("{s:s, s:I}", "title", g.title, "minor", (json_int_t)g.minor);
+    return JSON_OBJECT(JSON_TEXT("title", g.title), JSON_INT("minor", g.minor));
 }
 
 /* --- Erasing --- */

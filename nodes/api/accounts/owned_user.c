@@ -17,6 +17,7 @@
 #include "nodes/api/payments/stopper.h"
 #include "nodes/api/schedule/schedule.h"
 #include "nodes/api/sso/grant.h"
+#include "nodes/runtime/json/build.h"
 #include "views/accounts/standing.h"
 #include "views/chat/chat.h"
 #include "views/ledger/ledger.h"
@@ -37,10 +38,10 @@ static int add_sub(void *data, const struct ledger_sub *s)
         return 0;
     }
     uint32_t tier = ledger_sub_at(l->req->views, s, api_now_ms(l->req)).tier;
-    return owned_list_add(l, json_pack("{s:s, s:i, s:i, s:I, s:I}", "channel", s->channel, "tier",
-                                       (int)tier, "months_total", (int)s->months_total,
-                                       "started_ms", (json_int_t)s->started_ms, "expires_ms",
-                                       (json_int_t)s->expires_ms));
+    return owned_list_add(l, JSON_OBJECT(JSON_TEXT("channel", s->channel), JSON_INT("tier", tier),
+                                         JSON_INT("months_total", s->months_total),
+                                         JSON_INT("started_ms", s->started_ms),
+                                         JSON_INT("expires_ms", s->expires_ms)));
 }
 
 static int export_subscriptions(struct owned_list *list)
@@ -55,8 +56,8 @@ static int add_role(void *data, const char *channel)
     const struct owned_list *l = data;
     enum account_role role = ACCOUNT_NONE;
     (void)accounts_channel_role(l->req->views, channel, l->req->user.name, &role);
-    return json_array_append_new(
-        l->items, json_pack("{s:s, s:s}", "channel", channel, "role", account_role_name(role)));
+    return json_array_append_new(l->items, JSON_OBJECT(JSON_TEXT("channel", channel),
+                                                       JSON_TEXT("role", account_role_name(role))));
 }
 
 json_t *owned_roles_json(struct api_request *req)
@@ -75,10 +76,9 @@ static int add_ban(void *data, const char *room, int64_t unused)
         chat_ban_of(l->req->views, room, l->req->user.name, api_now_ms(l->req), &ban) != 0) {
         return 0;
     }
-    return json_array_append_new(l->items,
-                                 json_pack("{s:s, s:s, s:I, s:I}", "channel", room, "reason",
-                                           ban.reason, "since_ms", (json_int_t)ban.at_ms,
-                                           "until_ms", (json_int_t)ban.until_ms));
+    return json_array_append_new(
+        l->items, JSON_OBJECT(JSON_TEXT("channel", room), JSON_TEXT("reason", ban.reason),
+                              JSON_INT("since_ms", ban.at_ms), JSON_INT("until_ms", ban.until_ms)));
 }
 
 static int export_bans(struct owned_list *list)
@@ -93,7 +93,7 @@ static int add_room(void *data, const char *room, int64_t unused)
     if (!api_covers(l->req, room)) {
         return 0;
     }
-    return json_array_append_new(l->items, json_pack("{s:s}", "channel", room));
+    return json_array_append_new(l->items, JSON_OBJECT(JSON_TEXT("channel", room)));
 }
 
 static int export_rooms(struct owned_list *list)
@@ -112,10 +112,11 @@ static int add_clip(void *data, const char *channel, int64_t id)
     if (rc != 0) {
         return rc;
     }
-    return json_array_append_new(l->items,
-                                 json_pack("{s:s, s:o, s:s, s:I}", "channel", channel, "clip",
-                                           json_sprintf("%016" PRIx64, clip.id), "title",
-                                           clip.title, "created_ms", (json_int_t)clip.created_ms));
+    return json_array_append_new(
+        l->items,
+        JSON_OBJECT(JSON_TEXT("channel", channel),
+                    JSON_TAKE("clip", json_sprintf("%016" PRIx64, clip.id)),
+                    JSON_TEXT("title", clip.title), JSON_INT("created_ms", clip.created_ms)));
 }
 
 static int export_clips(struct owned_list *list)
@@ -132,14 +133,15 @@ static json_t *chatter_json(struct api_request *req)
             (void)json_array_append_new(muted, json_string(r->chatter->muted[i]));
         }
     }
-    return json_pack("{s:s, s:o}", "color", r != NULL ? r->chatter->color : "", "muted", muted);
+    return JSON_OBJECT(JSON_TEXT("color", r != NULL ? r->chatter->color : ""),
+                       JSON_TAKE("muted", muted));
 }
 
 static json_t *notifications_json(struct api_request *req)
 {
     struct notify_settings s = {0};
     (void)api_check(req, notify_settings(req->views, req->user.name, &s), "export");
-    return json_pack("{s:b, s:b}", "live_push", s.push, "live_email", s.mail);
+    return JSON_OBJECT(JSON_FLAG("live_push", s.push), JSON_FLAG("live_email", s.mail));
 }
 
 static json_t *consent_json(struct api_request *req)
@@ -148,8 +150,9 @@ static json_t *consent_json(struct api_request *req)
     if (r == NULL) {
         return json_null();
     }
-    return json_pack("{s:I, s:s, s:s}", "accepted_ms", (json_int_t)r->consent->accepted_ms, "terms",
-                     r->consent->terms, "privacy", r->consent->privacy);
+    return JSON_OBJECT(JSON_INT("accepted_ms", r->consent->accepted_ms),
+                       JSON_TEXT("terms", r->consent->terms),
+                       JSON_TEXT("privacy", r->consent->privacy));
 }
 
 static json_t *devices_json(struct api_request *req)

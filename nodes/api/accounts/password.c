@@ -15,6 +15,7 @@
 #include "nodes/api/moderation/staff.h"
 #include "nodes/api/notify/mailer.h"
 #include "nodes/api/sso/grant.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/site/gate/words.h"
 #include "nodes/site/shown_name.h"
 
@@ -188,7 +189,7 @@ static bool replace_password(struct api_request *req)
 
 static void reply_user(struct api_request *req)
 {
-    api_reply(req, 200, json_pack("{s:s}", "user", req->user.name));
+    api_reply(req, 200, JSON_OBJECT(JSON_TEXT("user", req->user.name)));
 }
 
 static void post_own(struct api_request *req)
@@ -326,8 +327,8 @@ static void post_reset(struct api_request *req)
         mail_link(req, address);
     }
     api_reply(req, 202,
-              json_pack("{s:s}", "message",
-                        "if this account has a confirmed address, a mail is on its way"));
+              JSON_OBJECT(JSON_TEXT(
+                  "message", "if this account has a confirmed address, a mail is on its way")));
 }
 
 /* Without a mail server the operator passes the link on. */
@@ -339,7 +340,7 @@ static void post_link(struct api_request *req)
     }
     make_link(req, link);
     if (staff_record(req, "reset_link", req->name, "", "")) {
-        api_reply(req, 201, json_pack("{s:s, s:s}", "user", req->name, "link", link));
+        api_reply(req, 201, JSON_OBJECT(JSON_TEXT("user", req->name), JSON_TEXT("link", link)));
     }
 }
 

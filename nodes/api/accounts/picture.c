@@ -5,11 +5,12 @@
 #include "nodes/api/channels/picture_reply.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/moderation/staff.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/services/forwarding/forward.h"
 
 static void reply_user(struct api_request *req, const char *name)
 {
-    api_reply(req, 200, json_pack("{s:s}", "user", name));
+    api_reply(req, 200, JSON_OBJECT(JSON_TEXT("user", name)));
 }
 
 static void put_picture(struct api_request *req)

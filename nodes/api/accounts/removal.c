@@ -9,6 +9,7 @@
 #include "nodes/api/follows/follows.h"
 #include "nodes/api/jobs.h"
 #include "nodes/api/moderation/staff.h"
+#include "nodes/runtime/json/build.h"
 #include "views/accounts/standing.h"
 #include "views/text.h"
 
@@ -34,7 +35,7 @@ static bool check_deletion(struct api_request *req)
 
 static void reply_ended(struct api_request *req, int status, const char *member)
 {
-    json_t *answer = json_pack("{s:s}", member, req->user.name);
+    json_t *answer = JSON_OBJECT(JSON_TEXT(member, req->user.name));
     if (strcmp(req->user.name, req->who.user) == 0) {
         session_reply_ended(req, status, answer);
     } else {
@@ -128,7 +129,7 @@ static void delete_messages(struct api_request *req)
     text_copy(req->user.name, sizeof(req->user.name), req->name);
     if (owned_require_index(req) && staff_record(req, "erase_messages", req->name, "", "") &&
         owned_erase_user_entries(req)) {
-        api_reply(req, 200, json_pack("{s:s}", "erased", req->name));
+        api_reply(req, 200, JSON_OBJECT(JSON_TEXT("erased", req->name)));
     }
 }
 

@@ -5,12 +5,13 @@
 #include "nodes/api/moderation/staff.h"
 #include "nodes/api/request.h"
 #include "nodes/api/sso/rights.h"
+#include "nodes/runtime/json/build.h"
 
 static int list_role(void *data, const struct account_role_entry *e)
 {
     json_t *o =
-        json_pack("{s:s, s:s, s:s, s:I}", "user", e->user, "role", account_role_name(e->role), "by",
-                  e->by, "since_ms", (json_int_t)e->since_ms);
+        JSON_OBJECT(JSON_TEXT("user", e->user), JSON_TEXT("role", account_role_name(e->role)),
+                    JSON_TEXT("by", e->by), JSON_INT("since_ms", e->since_ms));
     return json_array_append_new(data, o) == 0 ? 0 : WEIR_ENOMEM;
 }
 
@@ -19,7 +20,7 @@ static void get_roles(struct api_request *req)
 {
     json_t *list = json_array();
     int rc = accounts_roles(req->views, req->name, list_role, list);
-    api_reply_query(req, rc, "roles", json_pack("{s:o}", "roles", list));
+    api_reply_query(req, rc, "roles", JSON_OBJECT(JSON_TAKE("roles", list)));
 }
 
 /* The provider could not take away a role that its holder has given again. */
@@ -58,7 +59,7 @@ static void set_role(struct api_request *req, const char *channel, const char *u
     api_start_submit(req, "role", VIEW_ACCOUNTS, account_role_key(channel), &m.base, 0);
     staff_start_record(req, "set_role", user, channel, m.role);
     if (api_await(req, "record")) {
-        api_reply(req, 200, json_pack("{s:s, s:s}", "user", user, "role", m.role));
+        api_reply(req, 200, JSON_OBJECT(JSON_TEXT("user", user), JSON_TEXT("role", m.role)));
     }
 }
 

@@ -12,6 +12,7 @@
 #include "nodes/api/accounts/tokens.h"
 #include "nodes/api/sso/grant.h"
 #include "nodes/runtime/cookie.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/site/secrets/pass.h"
 
 METRIC_STATIC_ARRAY(counter, logins, "weir_logins_total", SESSION_LOGINS_HELP,
@@ -167,8 +168,8 @@ static json_t *add_pass(struct api_request *req, json_t *answer, const char *tok
 
 static void reply_started(struct api_request *req, int status, json_t *fields, const char *token)
 {
-    json_t *answer =
-        json_pack("{s:s, s:s}", "user", req->user.name, "display_name", req->user.display_name);
+    json_t *answer = JSON_OBJECT(JSON_TEXT("user", req->user.name),
+                                 JSON_TEXT("display_name", req->user.display_name));
     if (fields != NULL) {
         (void)json_object_update(answer, fields);
     }
@@ -314,7 +315,8 @@ static void post_pass(struct api_request *req)
     if (!api_require_session(req) || !api_credential(req, &given)) {
         return;
     }
-    json_t *answer = add_pass(req, json_pack("{s:s}", "user", req->who.user), given.token, false);
+    json_t *answer =
+        add_pass(req, JSON_OBJECT(JSON_TEXT("user", req->who.user)), given.token, false);
     if (given.replaces_cookie) {
         reply_cookies(req, 200, answer, req->who.user, given.token);
     } else {
@@ -344,7 +346,7 @@ static void post_logout(struct api_request *req)
                                ? sessions_end(req, req->who.user, false)
                                : token_revoke(req, req->who.user, req->who.token);
     if (has_ended) {
-        session_reply_ended(req, 200, json_pack("{s:s}", "user", req->who.user));
+        session_reply_ended(req, 200, JSON_OBJECT(JSON_TEXT("user", req->who.user)));
     }
 }
 

@@ -10,6 +10,7 @@
 #include "base/logging.h"
 #include "nodes/api/request.h"
 #include "nodes/api/site.h"
+#include "nodes/runtime/json/build.h"
 #include "views/accounts/restored.h"
 
 #define POLL_US   250000
@@ -65,8 +66,8 @@ static void get_setup(struct api_request *req)
     }
     make_link(req->api, code, link);
     api_reply(req, 200,
-              json_pack("{s:s, s:s, s:b}", "setup_code", code, "link", link, "used",
-                        setup_is_used(req->api)));
+              JSON_OBJECT(JSON_TEXT("setup_code", code), JSON_TEXT("link", link),
+                          JSON_FLAG("used", setup_is_used(req->api))));
 }
 
 const struct endpoint api_setup[] = {

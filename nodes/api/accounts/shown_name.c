@@ -5,6 +5,7 @@
 
 #include "nodes/api/limits.h"
 #include "nodes/api/moderation/staff.h"
+#include "nodes/runtime/json/build.h"
 
 /* Another node may just have stored it. */
 static bool erase_name(struct api_request *req)
@@ -39,7 +40,8 @@ static void put_name(struct api_request *req)
     }
     const bool is_stored = text[0] == '\0' ? erase_name(req) : store_name(req, text);
     if (is_stored) {
-        api_reply(req, 200, json_pack("{s:s, s:s}", "user", req->user.name, "shown_name", text));
+        api_reply(req, 200,
+                  JSON_OBJECT(JSON_TEXT("user", req->user.name), JSON_TEXT("shown_name", text)));
     }
 }
 
@@ -50,7 +52,7 @@ static void delete_any_name(struct api_request *req)
     }
     staff_start_record(req, "remove_shown_name", req->name, "", "");
     if (erase_name(req)) {
-        api_reply(req, 200, json_pack("{s:s}", "user", req->name));
+        api_reply(req, 200, JSON_OBJECT(JSON_TEXT("user", req->name)));
     }
 }
 

@@ -5,6 +5,8 @@
 
 #include <string.h>
 
+#include "nodes/runtime/json/build.h"
+
 #define DAY_MS 86400000
 
 /* --- Issuing --- */
@@ -72,7 +74,8 @@ static void reply_issued(struct api_request *req, const char *token)
     account_secret_hash(token, hash);
     account_token_id(hash, id);
     api_reply(req, 201,
-              json_pack("{s:s, s:s, s:s}", "user", req->user.name, "token", token, "id", id));
+              JSON_OBJECT(JSON_TEXT("user", req->user.name), JSON_TEXT("token", token),
+                          JSON_TEXT("id", id)));
 }
 
 static void post_token(struct api_request *req)
@@ -118,9 +121,9 @@ static int add_token(void *data, const struct account_token *t)
     for (uint32_t i = 0; i < t->n_scopes; i++) {
         json_array_append_new(scopes, json_string(t->scopes[i]));
     }
-    json_t *token = json_pack("{s:s, s:o, s:I, s:I, s:s}", "id", id, "scopes", scopes, "created_ms",
-                              (json_int_t)t->issued_ms, "expires_ms", (json_int_t)t->expires_ms,
-                              "name", t->name);
+    json_t *token = JSON_OBJECT(JSON_TEXT("id", id), JSON_TAKE("scopes", scopes),
+                                JSON_INT("created_ms", t->issued_ms),
+                                JSON_INT("expires_ms", t->expires_ms), JSON_TEXT("name", t->name));
     return json_array_append_new(data, token) == 0 ? 0 : WEIR_ENOMEM;
 }
 
@@ -134,7 +137,8 @@ json_t *tokens_json(struct api_request *req)
 static void get_tokens(struct api_request *req)
 {
     if (api_find_user(req, req->name)) {
-        api_reply(req, 200, json_pack("{s:s, s:o}", "user", req->name, "tokens", tokens_json(req)));
+        api_reply(req, 200,
+                  JSON_OBJECT(JSON_TEXT("user", req->name), JSON_TAKE("tokens", tokens_json(req))));
     }
 }
 
@@ -154,7 +158,7 @@ static void get_own(struct api_request *req)
         bool same = strcmp(json_string_value(json_object_get(token, "id")), own) == 0;
         (void)json_object_set_new(token, "current", json_boolean(same));
     }
-    api_reply(req, 200, json_pack("{s:s, s:o}", "user", req->who.user, "tokens", list));
+    api_reply(req, 200, JSON_OBJECT(JSON_TEXT("user", req->who.user), JSON_TAKE("tokens", list)));
 }
 
 /* --- Revoking --- */
@@ -199,7 +203,7 @@ static void revoke_by_id(struct api_request *req, const char *user)
     if (rc == 0) {
         api_error(req, 404, "not_found", "%s has no token %s", user, req->id);
     } else if (api_check(req, rc, "token") && token_revoke(req, user, find.hash)) {
-        api_reply(req, 200, json_pack("{s:s, s:s}", "user", user, "revoked", req->id));
+        api_reply(req, 200, JSON_OBJECT(JSON_TEXT("user", user), JSON_TEXT("revoked", req->id)));
     }
 }
 

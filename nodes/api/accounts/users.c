@@ -8,14 +8,16 @@
 #include "nodes/api/list.h"
 #include "nodes/api/moderation/staff.h"
 #include "nodes/api/payments/payments.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/site/shown_name.h"
 #include "views/text.h"
 
 static json_t *user_json(const struct account_user *u)
 {
-    return json_pack("{s:s, s:s, s:I, s:i, s:b, s:b}", "name", u->name, "display_name",
-                     u->display_name, "created_ms", (json_int_t)u->created_ms, "tokens",
-                     (int)u->n_tokens, "suspended", u->suspended, "locked", u->sso == SSO_LOCKED);
+    return JSON_OBJECT(JSON_TEXT("name", u->name), JSON_TEXT("display_name", u->display_name),
+                       JSON_INT("created_ms", u->created_ms), JSON_INT("tokens", u->n_tokens),
+                       JSON_FLAG("suspended", u->suspended),
+                       JSON_FLAG("locked", u->sso == SSO_LOCKED));
 }
 
 static void reply_created(struct api_request *req)

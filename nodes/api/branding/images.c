@@ -6,6 +6,7 @@
 #include "nodes/api/channels/conversion.h"
 #include "nodes/api/channels/picture_reply.h"
 #include "nodes/api/request.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/site/branding.h"
 
 #define UNREADABLE "this is no JPEG, PNG, WebP or GIF picture, or it is damaged"
@@ -27,7 +28,8 @@ static void reply_path(struct api_request *req)
     char path[SITE_IMAGE_PATH_SIZE];
     enum site_image image = image_of(req);
     bool exists = site_image_path(req->node, image, path);
-    api_reply(req, 200, json_pack("{s:s?}", site_images[image].field, exists ? path : NULL));
+    api_reply(req, 200,
+              JSON_OBJECT(JSON_TEXT_OR_NULL(site_images[image].field, exists ? path : NULL)));
 }
 
 /* An empty image erases the stored one. */

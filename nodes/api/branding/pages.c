@@ -5,6 +5,7 @@
 
 #include "base/logging.h"
 #include "nodes/api/request.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/site/branding.h"
 #include "views/text.h"
 
@@ -12,7 +13,7 @@ static void get_page(struct api_request *req)
 {
     char *text = NULL;
     if (api_check(req, site_page_get(req->node, req->id, &text), "page")) {
-        api_reply(req, 200, json_pack("{s:s, s:s}", "page", req->id, "text", text));
+        api_reply(req, 200, JSON_OBJECT(JSON_TEXT("page", req->id), JSON_TEXT("text", text)));
     }
     free(text);
 }
@@ -67,7 +68,7 @@ static void put_page(struct api_request *req)
     }
     log_info("site_setting", "name=%s by=%s", name, api_author(req));
     if (api_submit(req, "page", VIEW_PRIVATE, name, &m.base, 0)) {
-        api_reply(req, 200, json_pack("{s:s, s:s}", "page", req->id, "text", m.value));
+        api_reply(req, 200, JSON_OBJECT(JSON_TEXT("page", req->id), JSON_TEXT("text", m.value)));
     }
 }
 

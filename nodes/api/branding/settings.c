@@ -3,18 +3,16 @@
 
 #include "base/logging.h"
 #include "nodes/api/request.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/site/site_settings.h"
 
 /* --- Reading --- */
 
 static json_t *choices_json(const struct site_setting *s)
 {
-    if (s->choices == NULL) {
-        return NULL;
-    }
     json_t *list = json_array();
     for (size_t i = 0; s->choices[i] != NULL; i++) {
-        (void)json_array_append_new(list, json_string(s->choices[i]));
+        list = json_with_element(list, json_string(s->choices[i]));
     }
     return list;
 }
@@ -31,9 +29,11 @@ static json_t *field_json(const struct node *node, const struct site_setting *s)
     if (s->get_default != NULL) {
         s->get_default(node, &otherwise);
     }
-    return json_pack("{s:s, s:s, s:s, s:I, s:I, s:o*, s:s}", "name", s->name, "group", s->group,
-                     "type", types[s->type], "min", (json_int_t)s->min, "max", (json_int_t)s->max,
-                     "choices", choices_json(s), "default", otherwise.text);
+    return JSON_OBJECT(JSON_TEXT("name", s->name), JSON_TEXT("group", s->group),
+                       JSON_TEXT("type", types[s->type]), JSON_INT("min", s->min),
+                       JSON_INT("max", s->max),
+                       JSON_WHEN(s->choices != NULL, JSON_TAKE("choices", choices_json(s))),
+                       JSON_TEXT("default", otherwise.text));
 }
 
 static void get_settings(struct api_request *req)
@@ -43,8 +43,8 @@ static void get_settings(struct api_request *req)
         (void)json_array_append_new(fields, field_json(req->node, s));
     }
     api_reply(req, 200,
-              json_pack("{s:o, s:o}", "settings", site_settings_json(req->node, false), "fields",
-                        fields));
+              JSON_OBJECT(JSON_TAKE("settings", site_settings_json(req->node, false)),
+                          JSON_TAKE("fields", fields)));
 }
 
 /* --- Changing --- */

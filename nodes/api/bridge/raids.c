@@ -12,6 +12,7 @@
 #include "nodes/api/homes.h"
 #include "nodes/api/moderation/shared_bans.h"
 #include "nodes/homes/homes.h"
+#include "nodes/runtime/json/build.h"
 #include "views/outbox.h"
 
 #define RANK_US  200000 /* later homes mostly find the event copied */
@@ -69,7 +70,7 @@ static void copy_event(struct api_request *req)
         !is_missing) {
         return;
     }
-    if (!shared_bans_ask_about(req, r->room, json_pack("[s]", bridge_source_actor(r)))) {
+    if (!shared_bans_ask_about(req, r->room, JSON_LIST(JSON_TEXT(NULL, bridge_source_actor(r))))) {
         return;
     }
     r->copy->hidden = r->copy->hidden || shared_bans_refuse(req, r->room, bridge_source_actor(r));
@@ -119,8 +120,8 @@ static json_t *event_json(struct api_request *req, const Weir__ChatRecord *event
         return NULL;
     }
     (void)weir__chat_record__pack(event, packed);
-    return json_pack("{s:s}", "record",
-                     sodium_bin2base64((char *)packed + n, size, packed, n, BASE64));
+    return JSON_OBJECT(
+        JSON_TEXT("record", sodium_bin2base64((char *)packed + n, size, packed, n, BASE64)));
 }
 
 static void deliver(struct raids *r, const Weir__ChatRecord *event)

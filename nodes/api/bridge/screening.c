@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "nodes/api/moderation/shared_bans.h"
+#include "nodes/runtime/json/build.h"
 
 struct screening {
     struct env *env;
@@ -40,7 +41,9 @@ static void on_request_freed(void *screening)
 static void judge(struct api_request *req, void *screening)
 {
     struct screening *s = screening;
-    if (!shared_bans_ask_about(req, req->name, json_pack("[s, s]", s->actors[0], s->actors[1]))) {
+    if (!shared_bans_ask_about(
+            req, req->name,
+            JSON_LIST(JSON_TEXT(NULL, s->actors[0]), JSON_TEXT(NULL, s->actors[1])))) {
         return;
     }
     for (unsigned i = 0; i < BRIDGE_ACTORS; i++) {

@@ -10,6 +10,7 @@
 #include "nodes/api/channels/conversion.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/recordings/budget.h"
+#include "nodes/runtime/json/build.h"
 
 #define SAMPLE_BYTES_ENOUGH 16
 
@@ -34,8 +35,8 @@ static int add_track(struct recording *r, const char *language, json_t *list)
     json_t *path =
         json_sprintf("/api/channels/%s/broadcasts/%016" PRIx64 "/captions/%s%s", r->channel, r->id,
                      language, recording_in_trash(r) ? "?trash=1" : "");
-    json_t *item = json_pack("{s:s, s:I, s:o}", "language", language, "cues",
-                             (json_int_t)track.n_cues, "download", path);
+    json_t *item = JSON_OBJECT(JSON_TEXT("language", language), JSON_INT("cues", track.n_cues),
+                               JSON_TAKE("download", path));
     return json_array_append_new(list, item) == 0 ? 0 : WEIR_ENOMEM;
 }
 
@@ -70,7 +71,7 @@ static void get_tracks(struct api_request *req)
 {
     json_t *list = NULL;
     if (api_check(req, captions_list(req, node_id_parse(req->id), &list), "broadcast")) {
-        api_reply(req, 200, json_pack("{s:o}", "captions", list));
+        api_reply(req, 200, JSON_OBJECT(JSON_TAKE("captions", list)));
     }
 }
 
@@ -106,11 +107,12 @@ static json_t *faults_json(const struct caption_faults *faults)
     json_t *list = json_array();
     for (uint32_t i = 0; i < caption_faults_listed(faults); i++) {
         const struct cue_fault_text *text = &cue_fault_texts[faults->listed[i].kind];
-        json_t *item = json_pack("{s:I, s:s, s:s}", "line", (json_int_t)faults->listed[i].line,
-                                 "reason", text->reason, "message", text->message);
+        json_t *item =
+            JSON_OBJECT(JSON_INT("line", faults->listed[i].line), JSON_TEXT("reason", text->reason),
+                        JSON_TEXT("message", text->message));
         (void)json_array_append_new(list, item);
     }
-    return json_pack("{s:I, s:o}", "invalid", (json_int_t)faults->n, "skipped_lines", list);
+    return JSON_OBJECT(JSON_INT("invalid", faults->n), JSON_TAKE("skipped_lines", list));
 }
 
 /* The text with the most non-ASCII bytes shows best whether the code page was right. */
@@ -135,9 +137,9 @@ static void reply_stored(struct api_request *req, const struct track_upload *u)
 {
     bool is_unicode = strncmp(u->report.note, "utf-", strlen("utf-")) == 0;
     json_t *json =
-        json_pack("{s:s, s:s, s:I, s:I, s:s*}", "language", u->language, "encoding", u->report.note,
-                  "cues", (json_int_t)req->detail, "skipped", (json_int_t)(u->n_cues - req->detail),
-                  "sample", is_unicode ? NULL : sample_of(u->report.list));
+        JSON_OBJECT(JSON_TEXT("language", u->language), JSON_TEXT("encoding", u->report.note),
+                    JSON_INT("cues", req->detail), JSON_INT("skipped", u->n_cues - req->detail),
+                    JSON_TEXT_IF_ANY("sample", is_unicode ? NULL : sample_of(u->report.list)));
     if (u->report.faults.n > 0) {
         (void)json_object_update_new(json, faults_json(&u->report.faults));
     }
@@ -269,7 +271,7 @@ static void delete_track(struct api_request *req)
     m.language = language;
     if (read_language(req, language) && require_ended(req) &&
         api_submit(req, "captions", VIEW_LIFECYCLE, req->name, &m.base, 0)) {
-        api_reply(req, 200, json_pack("{s:s, s:b}", "id", language, "deleted", true));
+        api_reply(req, 200, JSON_OBJECT(JSON_TEXT("id", language), JSON_FLAG("deleted", true)));
     }
 }
 

@@ -3,6 +3,7 @@
 
 #include "nodes/api/captions/captions.h"
 #include "nodes/api/recordings/budget.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/services/journal/published.h"
 #include "views/lifecycle/journal.h"
 
@@ -123,7 +124,8 @@ static void post_cue(struct api_request *req)
     }
     if (submit_cue(req, m)) {
         api_reply(req, 200,
-                  json_pack("{s:s, s:s, s:s}", "id", m.id, "language", language, "text", text));
+                  JSON_OBJECT(JSON_TEXT("id", m.id), JSON_TEXT("language", language),
+                              JSON_TEXT("text", text)));
     }
 }
 

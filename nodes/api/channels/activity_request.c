@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "nodes/api/payments/payments.h"
+#include "nodes/runtime/json/build.h"
 #include "proto/accounts.pb-c.h"
 #include "views/accounts/channels.h"
 #include "views/accounts/standing.h"
@@ -39,10 +40,10 @@ static json_t *purchase_json(const struct activity_event *e)
     const struct activity_purchase *p = &e->purchase;
     switch (e->kind) {
     case ACTIVITY_SUB:
-        return json_pack("{s:i, s:i, s:s*}", "tier", (int)p->tier, "months", (int)p->months, "by",
-                         p->is_gift ? p->by : NULL);
+        return JSON_OBJECT(JSON_INT("tier", p->tier), JSON_INT("months", p->months),
+                           JSON_TEXT_IF_ANY("by", p->is_gift ? p->by : NULL));
     case ACTIVITY_GIFTS:
-        return json_pack("{s:i, s:i}", "tier", (int)p->tier, "count", (int)p->count);
+        return JSON_OBJECT(JSON_INT("tier", p->tier), JSON_INT("count", p->count));
     case ACTIVITY_TIP:
         return payments_amount_json(p->minor, p->currency);
     default:
@@ -54,9 +55,10 @@ static json_t *event_json(const struct search *s, const struct activity_event *e
 {
     struct account_user user;
     bool known = accounts_user(s->req->views, e->user, &user) == 0;
-    json_t *json = json_pack("{s:s, s:s, s:s, s:s, s:I}", "kind", activity_kind_name(e->kind),
-                             "user", e->user, "display_name", known ? user.display_name : e->user,
-                             "text", e->text, "at_ms", (json_int_t)e->at_ms);
+    json_t *json =
+        JSON_OBJECT(JSON_TEXT("kind", activity_kind_name(e->kind)), JSON_TEXT("user", e->user),
+                    JSON_TEXT("display_name", known ? user.display_name : e->user),
+                    JSON_TEXT("text", e->text), JSON_INT("at_ms", e->at_ms));
     (void)json_object_update_new(json, purchase_json(e));
     return json;
 }
@@ -85,7 +87,7 @@ static void reply(const struct search *s)
             (void)json_array_append_new(list, event_json(s, &shown));
         }
     }
-    api_reply(s->req, 200, json_pack("{s:o}", "activity", list));
+    api_reply(s->req, 200, JSON_OBJECT(JSON_TAKE("activity", list)));
 }
 
 /* --- The log --- */

@@ -7,6 +7,7 @@
 #include "nodes/api/field_error.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/moderation/staff.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/site/channel_look.h"
 #include "views/accounts/addresses.h"
 #include "views/accounts/standing.h"
@@ -97,7 +98,8 @@ static void put_address(struct api_request *req)
     }
     staff_start_record(req, "set_address", "", req->name, address);
     if (store(req, address)) {
-        api_reply(req, 200, json_pack("{s:s, s:s}", "channel", req->name, "address", address));
+        api_reply(req, 200,
+                  JSON_OBJECT(JSON_TEXT("channel", req->name), JSON_TEXT("address", address)));
     }
 }
 
@@ -108,7 +110,7 @@ static void get_address(struct api_request *req)
     if (rc == 0 && accounts_channel_state_of(req->views, channel) == ACCOUNT_SUSPENDED) {
         rc = WEIR_ENOTFOUND;
     }
-    api_reply_query(req, rc, "address", json_pack("{s:s}", "channel", channel));
+    api_reply_query(req, rc, "address", JSON_OBJECT(JSON_TEXT("channel", channel)));
 }
 
 /* --- The export and the deletion --- */

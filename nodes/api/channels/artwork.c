@@ -9,6 +9,7 @@
 #include "nodes/api/channels/picture_reply.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/moderation/staff.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/site/channel_look.h"
 
 #define TOO_BIG    "this picture is too large or too narrow: up to 50 megapixels, and 12 to 1"
@@ -51,7 +52,7 @@ json_t *channel_export_artwork(struct api_request *req)
 
 static void reply_artwork(struct api_request *req)
 {
-    api_reply(req, 200, json_pack("{s:o}", "artwork", channel_export_artwork(req)));
+    api_reply(req, 200, JSON_OBJECT(JSON_TAKE("artwork", channel_export_artwork(req))));
 }
 
 static bool store_picture(struct api_request *req, ProtobufCBinaryData webp)

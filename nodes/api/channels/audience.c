@@ -11,6 +11,7 @@
 #include "nodes/api/limits.h"
 #include "nodes/api/recordings/budget.h"
 #include "nodes/api/recordings/bulk.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/site/audience/guard.h"
 #include "views/accounts/draft.h"
 #include "views/accounts/standing.h"
@@ -95,8 +96,9 @@ bool channel_admits_to_live(struct api_request *req)
 
 void channel_hide_title(json_t *channel)
 {
-    (void)json_object_update_new(channel, json_pack("{s:s, s:s, s:[], s:b}", "title", "",
-                                                    "category", "", "tags", "hides_title", true));
+    (void)json_object_update_new(
+        channel, JSON_OBJECT(JSON_TEXT("title", ""), JSON_TEXT("category", ""),
+                             JSON_TAKE("tags", json_array()), JSON_FLAG("hides_title", true)));
 }
 
 /* --- The owner's choice --- */
@@ -105,9 +107,10 @@ static json_t *audience_json(struct api_request *req, const struct account_audie
 {
     json_t *guests = json_array();
     (void)api_check(req, accounts_guests(req->views, a, api_add_name, guests), "audience");
-    return json_pack("{s:s, s:i, s:b, s:o, s:o}", "audience", audience_level_names[a->level],
-                     "tier", (int)a->tier, "has_password", a->password_epoch != 0, "guests", guests,
-                     "groups", audience_groups_json(req, &a->groups));
+    return JSON_OBJECT(JSON_TEXT("audience", audience_level_names[a->level]),
+                       JSON_INT("tier", a->tier), JSON_FLAG("has_password", a->password_epoch != 0),
+                       JSON_TAKE("guests", guests),
+                       JSON_TAKE("groups", audience_groups_json(req, &a->groups)));
 }
 
 struct export
@@ -396,7 +399,8 @@ static void get_site_audience(struct api_request *req)
 {
     struct account_audience a;
     int rc = accounts_audience(req->views, "", &a);
-    api_reply_query(req, rc, "site", json_pack("{s:b}", "private", audience_is_protected(a.level)));
+    api_reply_query(req, rc, "site",
+                    JSON_OBJECT(JSON_FLAG("private", audience_is_protected(a.level))));
 }
 
 static void put_site_audience(struct api_request *req)

@@ -9,6 +9,7 @@
 #include "nodes/api/channels/boundary.h"
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/schedule/widening.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/services/journal/published.h"
 #include "nodes/services/video/division.h"
 #include "proto/lifecycle.pb-c.h"
@@ -494,7 +495,8 @@ void audience_preview(struct api_request *req, enum audience_target target,
     json_t *texts = audience_texts(
         req, (struct audience_change){target, record->broadcast, &r->next, r->widens});
     api_reply(req, 200,
-              json_pack("{s:b, s:b, s:b, s:i, s:i, s:b, s:o}", "widens", r->widens, "narrows",
-                        r->narrows, "live", is_live, "same", c.n_same, "all", c.n_all, "more",
-                        c.n_read > COUNTED_MAX, "texts", texts));
+              JSON_OBJECT(JSON_FLAG("widens", r->widens), JSON_FLAG("narrows", r->narrows),
+                          JSON_FLAG("live", is_live), JSON_INT("same", c.n_same),
+                          JSON_INT("all", c.n_all), JSON_FLAG("more", c.n_read > COUNTED_MAX),
+                          JSON_TAKE("texts", texts)));
 }

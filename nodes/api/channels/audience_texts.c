@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "nodes/api/schedule/widening.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/site/channel_settings.h"
 #include "views/recording/collections.h"
 #include "views/recording/recording.h"
@@ -37,10 +38,11 @@ static void add(const struct survey *s, struct text t)
     if (t.text[0] == '\0' && !has_description) {
         return;
     }
-    json_t *json = json_pack("{s:s, s:s, s:s*, s:o*, s:o*}", "kind", t.kind, "text", t.text,
-                             "description", has_description ? t.description : NULL, "earlier",
-                             t.need != NEEDS_NOTHING ? json_true() : NULL, "upcoming",
-                             t.need == NEEDS_VIDEO_OR_EVENTS ? json_true() : NULL);
+    json_t *json =
+        JSON_OBJECT(JSON_TEXT("kind", t.kind), JSON_TEXT("text", t.text),
+                    JSON_TEXT_IF_ANY("description", has_description ? t.description : NULL),
+                    JSON_WHEN(t.need != NEEDS_NOTHING, JSON_FLAG("earlier", true)),
+                    JSON_WHEN(t.need == NEEDS_VIDEO_OR_EVENTS, JSON_FLAG("upcoming", true)));
     (void)api_check(s->req, json_array_append_new(s->texts, json) == 0 ? 0 : WEIR_ENOMEM, "texts");
 }
 

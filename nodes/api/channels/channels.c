@@ -16,6 +16,7 @@
 #include "nodes/api/payments/payments.h"
 #include "nodes/api/sso/grant.h"
 #include "nodes/api/webhooks/webhooks.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/site/audience/guard.h"
 #include "nodes/site/channel_look.h"
 #include "nodes/site/channel_settings.h"
@@ -29,10 +30,11 @@ json_t *channel_json(const struct account_channel *ch)
     for (uint32_t i = 0; i < ch->n_tags; i++) {
         json_array_append_new(tags, json_string(ch->tags[i]));
     }
-    return json_pack("{s:s, s:s, s:s, s:s, s:s, s:o, s:s, s:I}", "name", ch->name, "owner",
-                     ch->owner, "title", ch->title, "category", ch->category, "language",
-                     ch->language, "tags", tags, "description", ch->description, "created_ms",
-                     (json_int_t)ch->created_ms);
+    return JSON_OBJECT(JSON_TEXT("name", ch->name), JSON_TEXT("owner", ch->owner),
+                       JSON_TEXT("title", ch->title), JSON_TEXT("category", ch->category),
+                       JSON_TEXT("language", ch->language), JSON_TAKE("tags", tags),
+                       JSON_TEXT("description", ch->description),
+                       JSON_INT("created_ms", ch->created_ms));
 }
 
 static void reply_malformed(struct api_request *req)
@@ -273,8 +275,8 @@ static void post_key(struct api_request *req)
     char key[ACCOUNT_SECRET_MAX];
     if (api_find_channel(req, NULL) && channel_replace_key(req, key)) {
         api_reply(req, 201,
-                  json_pack("{s:s, s:s, s:o}", "channel", req->name, "stream_key", key, "servers",
-                            encoder_urls(req)));
+                  JSON_OBJECT(JSON_TEXT("channel", req->name), JSON_TEXT("stream_key", key),
+                              JSON_TAKE("servers", encoder_urls(req))));
     }
 }
 
@@ -319,11 +321,12 @@ static void get_channel(struct api_request *req)
     (void)follows_count(req->views, FOLLOWS_OF_CHANNEL, ch.name, &followers);
     json_t *json = channel_json(&ch);
     (void)json_object_update_new(
-        json, json_pack("{s:s, s:b, s:I, s:I, s:o}", "owner_display_name",
-                        owner_rc == 0 ? req->user.display_name : ch.owner, "closed",
-                        accounts_channel_state(req->views, &ch) == ACCOUNT_CLOSED, "subscribers",
-                        (json_int_t)subscribers, "followers", (json_int_t)followers, "settings",
-                        channel_settings_json(req->node, ch.name, true)));
+        json,
+        JSON_OBJECT(
+            JSON_TEXT("owner_display_name", owner_rc == 0 ? req->user.display_name : ch.owner),
+            JSON_FLAG("closed", accounts_channel_state(req->views, &ch) == ACCOUNT_CLOSED),
+            JSON_INT("subscribers", subscribers), JSON_INT("followers", followers),
+            JSON_TAKE("settings", channel_settings_json(req->node, ch.name, true))));
     channel_look_add(req->node, &ch, json);
     uint64_t linked = 0;
     if (req->ex != NULL && watch_is_confined(req->node, req->ex, req->name, &linked)) {

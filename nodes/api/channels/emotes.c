@@ -11,6 +11,7 @@
 #include "nodes/api/field_error.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/moderation/staff.h"
+#include "nodes/runtime/json/build.h"
 #include "views/chat/record.h"
 #include "views/chat/room.h"
 #include "views/text.h"
@@ -63,7 +64,7 @@ static bool check_change(struct api_request *req)
 
 static void reply_name(struct api_request *req)
 {
-    api_reply(req, 200, json_pack("{s:s}", "name", req->id));
+    api_reply(req, 200, JSON_OBJECT(JSON_TEXT("name", req->id)));
 }
 
 /* The second listing gives pages a new version, now that the picture exists. */

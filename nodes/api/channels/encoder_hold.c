@@ -4,6 +4,7 @@
 
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/moderation/staff.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/services/encoders/hold.h"
 #include "nodes/services/encoders/refusal.h"
 #include "views/lifecycle/lifecycle.h"
@@ -96,7 +97,7 @@ void encoder_hold_lift(struct api_request *req)
     }
     /* Another node may just have ended the broadcast. */
     if (api_catch_up(req, VIEW_PRIVATE, NULL) && lift(req)) {
-        api_reply(req, 200, json_pack("{s:s}", "channel", req->name));
+        api_reply(req, 200, JSON_OBJECT(JSON_TEXT("channel", req->name)));
     }
 }
 
@@ -121,7 +122,7 @@ json_t *encoder_hold_json(const struct api_request *req)
     if (!pauses && !hold_applies(&hold, &channel, now_ms)) {
         return NULL;
     }
-    return json_pack("{s:I, s:b, s:b, s:o*}", "ended_ms", (json_int_t)hold.ended_ms, "by_staff",
-                     hold.by_staff, "locked", hold_is_locked(&hold, now_ms), "pauses",
-                     pauses ? json_true() : NULL);
+    return JSON_OBJECT(JSON_INT("ended_ms", hold.ended_ms), JSON_FLAG("by_staff", hold.by_staff),
+                       JSON_FLAG("locked", hold_is_locked(&hold, now_ms)),
+                       JSON_WHEN(pauses, JSON_FLAG("pauses", true)));
 }

@@ -7,6 +7,7 @@
 #include "nodes/api/channels/encoder_hold.h"
 #include "nodes/api/disks/warning.h"
 #include "nodes/api/request.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/services/encoders/refusal.h"
 #include "proto/calls/api.pb-c.h"
 #include "views/lifecycle/lifecycle.h"
@@ -45,7 +46,7 @@ static void reply_with_refusal(struct api_request *req, json_t *answer)
     if (refusal_get(req->node, req->name, &refusal)) {
         (void)json_object_set_new(
             answer, "refusal",
-            json_pack("{s:s, s:I}", "reason", refusal.reason, "at_ms", (json_int_t)refusal.at_ms));
+            JSON_OBJECT(JSON_TEXT("reason", refusal.reason), JSON_INT("at_ms", refusal.at_ms)));
     }
     json_t *hold = encoder_hold_json(req);
     if (hold != NULL) {
@@ -53,7 +54,7 @@ static void reply_with_refusal(struct api_request *req, json_t *answer)
     }
     if (json_object_get(answer, "recording") == NULL) { /* the encoder's node knows it first */
         json_t *warning = recording_warning_json(recording_warning_check(req->api, req->name));
-        (void)json_object_update_new(answer, json_pack("{s:o*}", "recording", warning));
+        (void)json_object_update_new(answer, JSON_OBJECT(JSON_TAKE_IF_ANY("recording", warning)));
     }
     api_reply(req, 200, answer);
 }
@@ -65,10 +66,11 @@ static void reply_health(struct api_request *req, const struct ingest_figures *f
     /* The broadcast of an encoder that was cut off lasts for the grace time. */
     bool cut_off = figures->rc == CALL_NOT_SERVED && refusal_get(req->node, req->name, &refusal);
     if (live == NULL || cut_off) {
-        reply_with_refusal(req,
-                           json_pack("{s:b, s:n, s:n, s:n, s:n, s:i, s:n, s:n, s:i, s:[]}", "live",
-                                     0, "encoder", "since_ms", "video", "audio", "bitrate", 0,
-                                     "keyframe_interval_s", "lost_frames", "gaps", 0, "advice"));
+        reply_with_refusal(
+            req, JSON_OBJECT(JSON_FLAG("live", false), JSON_NONE("encoder"), JSON_NONE("since_ms"),
+                             JSON_NONE("video"), JSON_NONE("audio"), JSON_INT("bitrate", 0),
+                             JSON_NONE("keyframe_interval_s"), JSON_NONE("lost_frames"),
+                             JSON_INT("gaps", 0), JSON_TAKE("advice", json_array())));
     } else if (figures->json == NULL) {
         /* A node that has just died is still the stream's until the encoder connects to another
          * one. */
@@ -77,8 +79,8 @@ static void reply_health(struct api_request *req, const struct ingest_figures *f
                   "again is measured by the node that it reaches",
                   live->session_node, silence_reason(figures->rc));
     } else {
-        json_t *answer = json_pack("{s:b, s:s, s:I}", "live", 1, "encoder", live->encoder,
-                                   "since_ms", (json_int_t)live->session_ms);
+        json_t *answer = JSON_OBJECT(JSON_FLAG("live", true), JSON_TEXT("encoder", live->encoder),
+                                     JSON_INT("since_ms", live->session_ms));
         (void)json_object_update(answer, figures->json);
         reply_with_refusal(req, answer);
     }
@@ -133,10 +135,11 @@ static void get_viewers(struct api_request *req)
         (void)json_array_append_new(figures, json_integer(v.figures[i]));
     }
     api_reply(req, 200,
-              json_pack("{s:o, s:I, s:I, s:o, s:I, s:I}", "broadcast",
-                        json_sprintf("%016" PRIx64, id), "started_ms", (json_int_t)b.started_ms,
-                        "step_ms", (json_int_t)v.step_ms, "viewers", figures, "peak_viewers",
-                        (json_int_t)info.peak_viewers, "views", (json_int_t)info.views));
+              JSON_OBJECT(JSON_TAKE("broadcast", json_sprintf("%016" PRIx64, id)),
+                          JSON_INT("started_ms", b.started_ms), JSON_INT("step_ms", v.step_ms),
+                          JSON_TAKE("viewers", figures),
+                          JSON_INT("peak_viewers", info.peak_viewers),
+                          JSON_INT("views", info.views)));
 }
 
 const struct endpoint api_health[] = {

@@ -1,6 +1,7 @@
 /* What players have reported in the last hour, summed over the nodes (nodes/edge/playback). */
 #include "nodes/api/request.h"
 #include "nodes/homes/homes.h"
+#include "nodes/runtime/json/build.h"
 #include "proto/calls/api.pb-c.h"
 
 struct sums {
@@ -36,10 +37,11 @@ static void reply_sums(struct api_request *req, const struct sums *s)
         start_ms = json_integer(s->start_ms / s->starts);
     }
     api_reply(req, 200,
-              json_pack("{s:o, s:I, s:I, s:I, s:I, s:I, s:o, s:i}", "stall_free", share,
-                        "viewing_ms", s->viewing_ms, "stalled_ms", s->stalled_ms, "stalls",
-                        s->stalls, "errors", s->errors, "starts", s->starts, "mean_start_ms",
-                        start_ms, "nodes_missing", s->n_missing));
+              JSON_OBJECT(JSON_TAKE("stall_free", share), JSON_INT("viewing_ms", s->viewing_ms),
+                          JSON_INT("stalled_ms", s->stalled_ms), JSON_INT("stalls", s->stalls),
+                          JSON_INT("errors", s->errors), JSON_INT("starts", s->starts),
+                          JSON_TAKE("mean_start_ms", start_ms),
+                          JSON_INT("nodes_missing", s->n_missing)));
 }
 
 /* The homes of a channel have its reports. */

@@ -8,6 +8,7 @@
 #include "nodes/api/field_error.h"
 #include "nodes/api/limits.h"
 #include "nodes/homes/homes.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/services/encoders/source.h"
 #include "proto/calls/api.pb-c.h"
 
@@ -44,10 +45,11 @@ static void on_status(void *data, uint32_t node_id, int rc, const void *reply)
     const struct config_node *holder = node_with_id(req->node, node_id);
     if (rc == 0 && holder != NULL) {
         (void)json_object_update_new(json_object_get(req->prepared, "source"),
-                                     json_pack("{s:s, s:s?, s:s?, s:I, s:s}", "state", m->state,
-                                               "problem", or_null(m->problem), "detail",
-                                               or_null(m->detail), "failures",
-                                               (json_int_t)m->failures, "node", holder->name));
+                                     JSON_OBJECT(JSON_TEXT("state", m->state),
+                                                 JSON_TEXT_OR_NULL("problem", or_null(m->problem)),
+                                                 JSON_TEXT_OR_NULL("detail", or_null(m->detail)),
+                                                 JSON_INT("failures", m->failures),
+                                                 JSON_TEXT("node", holder->name)));
     }
 }
 
@@ -57,14 +59,18 @@ static void get_source(struct api_request *req)
     struct channel_source s;
     bool enabled = req->node->config->pull_sources_max > 0;
     if (!api_find_channel(req, NULL) || !find_source(req, &s)) {
-        api_reply(req, 200, json_pack("{s:b, s:n}", "enabled", enabled, "source"));
+        api_reply(req, 200, JSON_OBJECT(JSON_FLAG("enabled", enabled), JSON_NONE("source")));
         return;
     }
-    api_prepare(req, 200,
-                json_pack("{s:b, s:{s:s, s:b, s:s, s:n, s:n, s:i, s:n}}", "enabled", enabled,
-                          "source", "server", s.address.origin, "paused", s.paused, "state",
-                          s.paused ? "paused" : "waiting", "problem", "detail", "failures", 0,
-                          "node"));
+    api_prepare(
+        req, 200,
+        JSON_OBJECT(
+            JSON_FLAG("enabled", enabled),
+            JSON_TAKE("source", JSON_OBJECT(JSON_TEXT("server", s.address.origin),
+                                            JSON_FLAG("paused", s.paused),
+                                            JSON_TEXT("state", s.paused ? "paused" : "waiting"),
+                                            JSON_NONE("problem"), JSON_NONE("detail"),
+                                            JSON_INT("failures", 0), JSON_NONE("node")))));
     request.channel = req->name;
     request.changed_ms = s.changed_ms;
     if (!s.paused) {

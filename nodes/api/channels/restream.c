@@ -6,6 +6,7 @@
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/field_error.h"
 #include "nodes/api/limits.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/site/private_test.h"
 #include "nodes/site/stream_settings.h"
 #include "views/accounts/private.h"
@@ -13,8 +14,9 @@
 
 static json_t *target_json(const struct stream_target *t)
 {
-    return json_pack("{s:s, s:s#, s:b}", "id", t->id, "server", t->to.server, (int)t->to.shown_len,
-                     "paused", t->paused);
+    return JSON_OBJECT(JSON_TEXT("id", t->id),
+                       JSON_TAKE("server", json_stringn(t->to.server, t->to.shown_len)),
+                       JSON_FLAG("paused", t->paused));
 }
 
 /* --- The list --- */
@@ -40,10 +42,10 @@ static json_t *status_json(struct api_request *req, const struct ingest_figures 
     }
     bool paused = t->paused || problem != NULL;
     json_t *one = target_json(t);
-    (void)json_object_update_new(one, json_pack("{s:s, s:s?, s:i, s:i, s:i}", "state",
-                                                paused ? "paused" : assumed_state(req, figures),
-                                                "problem", problem, "sent_bytes", 0,
-                                                "dropped_frames", 0, "failures", 0));
+    (void)json_object_update_new(
+        one, JSON_OBJECT(JSON_TEXT("state", paused ? "paused" : assumed_state(req, figures)),
+                         JSON_TEXT_OR_NULL("problem", problem), JSON_INT("sent_bytes", 0),
+                         JSON_INT("dropped_frames", 0), JSON_INT("failures", 0)));
     if (!paused) {
         (void)json_object_update(
             one, json_object_get(json_object_get(figures->json, "restream"), t->id));
@@ -61,7 +63,7 @@ static void reply_targets(struct api_request *req, const struct ingest_figures *
         (void)json_array_append_new(list, status_json(req, figures, &all[i], i >= max));
     }
     api_reply_query(req, n, "targets",
-                    json_pack("{s:o, s:i}", "targets", list, "targets_max", max));
+                    JSON_OBJECT(JSON_TAKE("targets", list), JSON_INT("targets_max", max)));
 }
 
 static void get_targets(struct api_request *req)
@@ -165,7 +167,7 @@ static void put_target(struct api_request *req)
     }
     m->paused = paused;
     if (put_record(req, req->id, m)) {
-        api_reply(req, 200, json_pack("{s:s, s:b}", "id", req->id, "paused", paused));
+        api_reply(req, 200, JSON_OBJECT(JSON_TEXT("id", req->id), JSON_FLAG("paused", paused)));
     }
 }
 
@@ -176,7 +178,7 @@ static void delete_target(struct api_request *req)
     }
     api_start_limit_release(req, LIMIT_TARGETS, req->name, req->id);
     if (put_record(req, req->id, &(Weir__PrivateTarget)WEIR__PRIVATE_TARGET__INIT)) {
-        api_reply(req, 200, json_pack("{s:s, s:b}", "id", req->id, "deleted", 1));
+        api_reply(req, 200, JSON_OBJECT(JSON_TEXT("id", req->id), JSON_FLAG("deleted", true)));
     }
 }
 

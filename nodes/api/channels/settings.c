@@ -5,6 +5,7 @@
 #include "nodes/api/encoder_urls.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/moderation/staff.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/services/encoders/hold.h"
 #include "nodes/services/encoders/refusal.h"
 #include "nodes/site/channel_look.h"
@@ -22,9 +23,9 @@ static json_t *fields_json(const struct api_request *req)
     json_t *fields = json_array();
     for (const struct channel_setting *s = channel_settings; s->name != NULL; s++) {
         if (s->own_record == 0 && !s->has_own_form && api_has_right(req, s->right)) {
-            (void)json_array_append_new(fields,
-                                        json_pack("{s:s, s:s, s:i}", "name", s->name, "type",
-                                                  types[s->type], "max", (int)s->characters_max));
+            (void)json_array_append_new(fields, JSON_OBJECT(JSON_TEXT("name", s->name),
+                                                            JSON_TEXT("type", types[s->type]),
+                                                            JSON_INT("max", s->characters_max)));
         }
     }
     return fields;
@@ -33,17 +34,17 @@ static json_t *fields_json(const struct api_request *req)
 static void get_settings(struct api_request *req)
 {
     if (api_find_channel(req, NULL)) {
-        api_reply(req, 200,
-                  json_pack("{s:o, s:o}", "settings",
-                            channel_settings_json(req->node, req->name, false), "fields",
-                            fields_json(req)));
+        api_reply(
+            req, 200,
+            JSON_OBJECT(JSON_TAKE("settings", channel_settings_json(req->node, req->name, false)),
+                        JSON_TAKE("fields", fields_json(req))));
     }
 }
 
 static json_t *whip_json(const struct api_request *req)
 {
     json_t *url = encoder_whip_url(req);
-    return url != NULL ? json_pack("{s:o}", "server", url) : json_null();
+    return url != NULL ? JSON_OBJECT(JSON_TAKE("server", url)) : json_null();
 }
 
 static json_t *srt_json(const struct api_request *req)
@@ -52,23 +53,26 @@ static json_t *srt_json(const struct api_request *req)
     if (url == NULL) {
         return json_null();
     }
-    return json_pack("{s:o, s:s}", "server", url, "passphrase", req->node->config->srt_passphrase);
+    return JSON_OBJECT(JSON_TAKE("server", url),
+                       JSON_TEXT("passphrase", req->node->config->srt_passphrase));
 }
 
 static json_t *encode_json(const struct api_request *req, const struct stream_settings *s)
 {
     const struct config *config = req->node->config;
     bool is_operator = req->who.role == ACCOUNT_OPERATOR;
-    return json_pack("{s:s, s:s, s:b}", "channel",
-                     s->has_own_encode ? config_encode_name(s->encode) : "", "cluster",
-                     config_encode_name(config->media_encode), "may_choose_always",
-                     config_encode_is_allowed(config, CONFIG_ENCODE_ALWAYS, is_operator));
+    return JSON_OBJECT(
+        JSON_TEXT("channel", s->has_own_encode ? config_encode_name(s->encode) : ""),
+        JSON_TEXT("cluster", config_encode_name(config->media_encode)),
+        JSON_FLAG("may_choose_always",
+                  config_encode_is_allowed(config, CONFIG_ENCODE_ALWAYS, is_operator)));
 }
 
 static json_t *tracks_json(struct stream_tracks tracks)
 {
-    return json_pack("{s:i, s:i, s:b}", "recorded", tracks.recorded + 1, "restreamed",
-                     tracks.restreamed + 1, "restream_follows", !tracks.has_own_restreamed);
+    return JSON_OBJECT(JSON_INT("recorded", tracks.recorded + 1),
+                       JSON_INT("restreamed", tracks.restreamed + 1),
+                       JSON_FLAG("restream_follows", !tracks.has_own_restreamed));
 }
 
 static void get_stream_settings(struct api_request *req)
@@ -83,13 +87,15 @@ static void get_stream_settings(struct api_request *req)
     stream_settings_get(node, req->name, &s);
     config_cluster_ladder(node->config, cluster);
     struct config_languages languages = stream_languages(node, req->name);
-    api_reply(req, 200,
-              json_pack("{s:s, s:s, s:s, s:b, s:i, s:o, s:o, s:b, s:o, s:o, s:o}", "languages",
-                        languages.text, "ladder", s.ladder, "cluster_ladder", cluster,
-                        "placeholder", s.placeholder, "grace_ms", (int)node->config->media_grace_ms,
-                        "backup_server", encoder_backup_url(req), "srt", srt_json(req), "has_key",
-                        channel.has_key, "encode", encode_json(req, &s), "whip", whip_json(req),
-                        "audio_tracks", tracks_json(s.tracks)));
+    api_reply(
+        req, 200,
+        JSON_OBJECT(JSON_TEXT("languages", languages.text), JSON_TEXT("ladder", s.ladder),
+                    JSON_TEXT("cluster_ladder", cluster), JSON_FLAG("placeholder", s.placeholder),
+                    JSON_INT("grace_ms", node->config->media_grace_ms),
+                    JSON_TAKE("backup_server", encoder_backup_url(req)),
+                    JSON_TAKE("srt", srt_json(req)), JSON_FLAG("has_key", channel.has_key),
+                    JSON_TAKE("encode", encode_json(req, &s)), JSON_TAKE("whip", whip_json(req)),
+                    JSON_TAKE("audio_tracks", tracks_json(s.tracks))));
 }
 
 /* --- Changing --- */
@@ -200,7 +206,7 @@ static void put_one(struct api_request *req)
     }
     start_store(req, s, &value);
     if (api_await(req, "record")) {
-        api_reply(req, 200, json_pack("{s:o}", s->name, channel_setting_json(s, &value)));
+        api_reply(req, 200, JSON_OBJECT(JSON_TAKE(s->name, channel_setting_json(s, &value))));
     }
 }
 
@@ -237,7 +243,7 @@ static void delete_shown_name(struct api_request *req)
     staff_start_record(req, "remove_channel_name", "", req->name, "");
     start_erase(req, channel_setting_find(CHANNEL_NAME_SETTING));
     if (api_await(req, "record")) {
-        api_reply(req, 200, json_pack("{s:s}", "channel", req->name));
+        api_reply(req, 200, JSON_OBJECT(JSON_TEXT("channel", req->name)));
     }
 }
 

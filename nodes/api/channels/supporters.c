@@ -3,6 +3,7 @@
 
 #include "base/text/strbuf.h"
 #include "nodes/api/list.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/site/shown_name.h"
 #include "views/accounts/standing.h"
 #include "views/follows/follows.h"
@@ -41,7 +42,7 @@ static int add_follower(void *data, const char *user, int64_t since_ms)
         return api_list_skip(l, user);
     }
     return add_person(l, user,
-                      json_pack("{s:s, s:I}", "user", user, "since_ms", (json_int_t)since_ms));
+                      JSON_OBJECT(JSON_TEXT("user", user), JSON_INT("since_ms", since_ms)));
 }
 
 static int followers_step(struct api_list *l)
@@ -70,11 +71,11 @@ static int add_subscriber(void *data, const struct ledger_sub *stored)
         return api_list_skip(l, stored->user);
     }
     const struct ledger_sub s = ledger_sub_at(l->views, stored, now_ms);
-    return add_person(l, s.user,
-                      json_pack("{s:s, s:i, s:b, s:i, s:I, s:I}", "user", s.user, "tier",
-                                (int)s.tier, "gift", s.gift, "months_total", (int)s.months_total,
-                                "started_ms", (json_int_t)s.started_ms, "expires_ms",
-                                (json_int_t)s.expires_ms));
+    return add_person(
+        l, s.user,
+        JSON_OBJECT(JSON_TEXT("user", s.user), JSON_INT("tier", s.tier), JSON_FLAG("gift", s.gift),
+                    JSON_INT("months_total", s.months_total), JSON_INT("started_ms", s.started_ms),
+                    JSON_INT("expires_ms", s.expires_ms)));
 }
 
 static int subscribers_step(struct api_list *l)

@@ -8,6 +8,7 @@
 #include "nodes/api/field_error.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/site.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/site/audience/address.h"
 #include "nodes/site/audience/guard.h"
 #include "nodes/site/secrets/pass.h"
@@ -97,9 +98,8 @@ static bool offer(struct api_request *req, struct subject subject,
     if (!admits(req, subject, "", text)) {
         return false;
     }
-    api_reply(
-        req, 200,
-        json_pack("{s:s, s:I}", "ticket", text, "expires_ms", (json_int_t)ticket->expires_ms));
+    api_reply(req, 200,
+              JSON_OBJECT(JSON_TEXT("ticket", text), JSON_INT("expires_ms", ticket->expires_ms)));
     return true;
 }
 
@@ -216,7 +216,7 @@ static void post_ticket(struct api_request *req)
             check_password(req);
         }
     } else if (!is_protected(req, subject)) {
-        api_reply(req, 200, json_pack("{s:n}", "ticket"));
+        api_reply(req, 200, JSON_OBJECT(JSON_NONE("ticket")));
     } else if (!offer_login(req, subject, channel_password_at_hand(req))) {
         refuse(req, subject);
     }
@@ -245,7 +245,7 @@ static void get_access(struct api_request *req)
     }
     enum audience_level level = audience_is_protected(own.level) ? own.level : of_channel.level;
     api_reply_query(req, rc, "channel",
-                    json_pack("{s:s}", "audience", audience_level_names[level]));
+                    JSON_OBJECT(JSON_TEXT("audience", audience_level_names[level])));
 }
 
 /* --- Signed addresses --- */
@@ -254,18 +254,17 @@ static json_t *addresses_json(const char *site, const char *channel, uint64_t br
                               const char *ticket)
 {
     if (broadcast == WATCH_LIVE) {
-        return json_pack("{s:o, s:o, s:o}", "playlist",
-                         json_sprintf("%s/hls/~%s/%s/master.m3u8", site, ticket, channel), "embed",
-                         json_sprintf("%s/embed/%s?ticket=%s", site, channel, ticket), "page",
-                         json_sprintf("%s/%s?ticket=%s", site, channel, ticket));
+        return JSON_OBJECT(
+            JSON_TAKE("playlist", json_sprintf("%s/hls/~%s/%s/master.m3u8", site, ticket, channel)),
+            JSON_TAKE("embed", json_sprintf("%s/embed/%s?ticket=%s", site, channel, ticket)),
+            JSON_TAKE("page", json_sprintf("%s/%s?ticket=%s", site, channel, ticket)));
     }
-    return json_pack(
-        "{s:o, s:o, s:o}", "playlist",
-        json_sprintf("%s/hls/~%s/%s/vod/%016" PRIx64 ".m3u8", site, ticket, channel, broadcast),
-        "embed",
-        json_sprintf("%s/embed/%s/%016" PRIx64 "?ticket=%s", site, channel, broadcast, ticket),
-        "page",
-        json_sprintf("%s/%s/vod/%016" PRIx64 "?ticket=%s", site, channel, broadcast, ticket));
+    return JSON_OBJECT(JSON_TAKE("playlist", json_sprintf("%s/hls/~%s/%s/vod/%016" PRIx64 ".m3u8",
+                                                          site, ticket, channel, broadcast)),
+                       JSON_TAKE("embed", json_sprintf("%s/embed/%s/%016" PRIx64 "?ticket=%s", site,
+                                                       channel, broadcast, ticket)),
+                       JSON_TAKE("page", json_sprintf("%s/%s/vod/%016" PRIx64 "?ticket=%s", site,
+                                                      channel, broadcast, ticket)));
 }
 
 static void reply_addresses(struct api_request *req, const struct watch_ticket *ticket)
@@ -274,7 +273,7 @@ static void reply_addresses(struct api_request *req, const struct watch_ticket *
     watch_ticket_write(req->node->config, req->name, ticket, text);
     site_url(req->node, site);
     json_t *answer =
-        json_pack("{s:s, s:I}", "ticket", text, "expires_ms", (json_int_t)ticket->expires_ms);
+        JSON_OBJECT(JSON_TEXT("ticket", text), JSON_INT("expires_ms", ticket->expires_ms));
     (void)json_object_update_new(answer, addresses_json(site, req->name, ticket->extra, text));
     api_reply(req, 201, answer);
 }
@@ -368,9 +367,10 @@ static void reply_alerts(struct api_request *req)
     char key[WATCH_TICKET_SIZE], site[CONFIG_URL_MAX];
     alerts_key_write(req->node->config, req->name, req->detail, key);
     site_url(req->node, site);
-    api_reply(req, 200,
-              json_pack("{s:o, s:s}", "url",
-                        json_sprintf("%s/-/alerts/%s?key=%s", site, req->name, key), "key", key));
+    api_reply(
+        req, 200,
+        JSON_OBJECT(JSON_TAKE("url", json_sprintf("%s/-/alerts/%s?key=%s", site, req->name, key)),
+                    JSON_TEXT("key", key)));
 }
 
 static void post_alerts_address(struct api_request *req)

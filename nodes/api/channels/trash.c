@@ -7,6 +7,7 @@
 #include "nodes/api/jobs.h"
 #include "nodes/api/list.h"
 #include "nodes/api/moderation/staff.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/site/site_limits.h"
 
 #define FINISH_AFTER_MS 30000 /* by then, most requests without a failure have ended */
@@ -44,7 +45,7 @@ static void erase_now(struct api_request *req)
 {
     if (staff_record(req, "erase_channel", "", req->name, "") && channel_begin_erasure(req) &&
         owned_erase_channel(req)) {
-        api_reply(req, 200, json_pack("{s:s}", "deleted", req->name));
+        api_reply(req, 200, JSON_OBJECT(JSON_TEXT("deleted", req->name)));
     }
 }
 
@@ -73,16 +74,15 @@ const struct api_job job_erase_channel = {.kind = TASK_ERASE_CHANNEL, .run = exp
 
 static json_t *trashed_json(const struct trashed_channel *t)
 {
-    return json_pack("{s:s, s:s, s:s, s:I, s:I, s:b}", "channel", t->channel.name, "owner",
-                     t->channel.owner, "title", t->channel.title, "deleted_ms",
-                     (json_int_t)t->since_ms, "until_ms", (json_int_t)t->until_ms, "erasing",
-                     t->channel.erasing);
+    return JSON_OBJECT(JSON_TEXT("channel", t->channel.name), JSON_TEXT("owner", t->channel.owner),
+                       JSON_TEXT("title", t->channel.title), JSON_INT("deleted_ms", t->since_ms),
+                       JSON_INT("until_ms", t->until_ms), JSON_FLAG("erasing", t->channel.erasing));
 }
 
 static void reply_trashed(struct api_request *req)
 {
     struct trashed_channel t;
-    json_t *answer = json_pack("{s:s}", "deleted", req->name);
+    json_t *answer = JSON_OBJECT(JSON_TEXT("deleted", req->name));
     if (accounts_trashed(req->views, req->name, &t) == 0 && !t.channel.erasing) {
         (void)json_object_set_new(answer, "until_ms", json_integer(t.until_ms));
     }
@@ -138,7 +138,7 @@ static void post_restore(struct api_request *req)
         api_error(req, 409, "erased", "%s is being erased, and can't be restored any more",
                   req->name);
     } else if (staff_record(req, "undelete_channel", "", req->name, "")) {
-        api_reply(req, 200, json_pack("{s:s}", "restored", req->name));
+        api_reply(req, 200, JSON_OBJECT(JSON_TEXT("restored", req->name)));
     }
 }
 

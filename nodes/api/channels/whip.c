@@ -9,6 +9,7 @@
 #include "base/text/strbuf.h"
 #include "base/text/url.h"
 #include "nodes/api/encoder_urls.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/services/encoders/stream_key.h"
 #include "nodes/site/secrets/pass.h"
 #include "proto/calls/whip.pb-c.h"
@@ -45,8 +46,8 @@ static void respond(struct api_request *req, int status, const char *type, const
 static void refuse_with(struct api_request *req, int status, const char *code, const char *message,
                         const char *headers)
 {
-    api_reply_with(req, status, json_pack("{s:s, s:s}", "error", code, "message", message),
-                   headers);
+    api_reply_with(req, status,
+                   JSON_OBJECT(JSON_TEXT("error", code), JSON_TEXT("message", message)), headers);
 }
 
 /* --- The offer --- */
@@ -248,7 +249,7 @@ static bool is_end(const struct api_request *req)
 static void reply_session(struct api_request *req, int rc, const Weir__WhipSessionReply *reply)
 {
     if (rc == 0 && reply->found && is_end(req)) {
-        api_reply(req, 200, json_pack("{s:b}", "ended", true));
+        api_reply(req, 200, JSON_OBJECT(JSON_FLAG("ended", true)));
     } else if (rc == 0 && reply->is_restart) {
         api_error(req, 422, "no_ice_restart", "ICE can't be restarted; send a new offer");
     } else if (rc == 0 && reply->found) {

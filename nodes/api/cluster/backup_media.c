@@ -9,6 +9,7 @@
 #include "nodes/api/cluster/backups.h"
 #include "nodes/api/cluster/media_homes.h"
 #include "nodes/api/homes.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/services/video/reading.h"
 #include "views/recording/stored.h"
 
@@ -52,7 +53,7 @@ static bool place_parse(struct api_request *req, struct lifecycle_place *ret_pla
 static json_t *page_json(int rc, json_t *rows, const struct lifecycle_place *place)
 {
     json_t *next = rc == 1 ? place_json(place) : json_null();
-    return json_pack("{s:o, s:o}", "rows", rows, "next", next);
+    return JSON_OBJECT(JSON_TAKE("rows", rows), JSON_TAKE("next", next));
 }
 
 static void reply_page(struct api_request *req, int rc, json_t *rows,
@@ -83,8 +84,8 @@ static int add_recording(void *rows, const struct recording *r)
 {
     char id[17];
     (void)snprintf(id, sizeof(id), "%016" PRIx64, r->id);
-    json_t *row =
-        json_pack("{s:s, s:s, s:I}", "channel", r->channel, "id", id, "stamp", stamp_of(r));
+    json_t *row = JSON_OBJECT(JSON_TEXT("channel", r->channel), JSON_TEXT("id", id),
+                              JSON_INT("stamp", stamp_of(r)));
     return json_array_append_new(rows, row) == 0 ? 0 : WEIR_ENOMEM;
 }
 
@@ -188,9 +189,10 @@ static int add_range(const struct file_rows *files, const struct lifecycle_objec
     }
     int rc = bytes_error(&query);
     if (rc == 0) {
-        json_t *row = json_pack("{s:s, s:I, s:I, s:b, s:s%}", "object", o->name, "position",
-                                (json_int_t)o->position, "size", (json_int_t)o->size, "optional",
-                                optional, "query", (const char *)query.data, query.len);
+        json_t *row =
+            JSON_OBJECT(JSON_TEXT("object", o->name), JSON_INT("position", o->position),
+                        JSON_INT("size", o->size), JSON_FLAG("optional", optional),
+                        JSON_TAKE("query", json_stringn((const char *)query.data, query.len)));
         rc = json_array_append_new(files->rows, row) == 0 ? 0 : WEIR_ENOMEM;
     }
     bytes_close(&query);

@@ -6,6 +6,7 @@
 #include "config/instance.h"
 #include "nodes/api/cluster/backups.h"
 #include "nodes/homes/homes.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/services/forwarding/media.h"
 #include "store/place.h"
 
@@ -43,8 +44,8 @@ static int add_rows(const struct node *node, uint32_t machine, uint32_t index, u
         }
         json_t *rank = index < n_views ? rank_json(node, &homes, id, index) : json_null();
         json_t *row =
-            json_pack("{s:i, s:I, s:s, s:o}", "partition", (int)(index % n_views), "node",
-                      (json_int_t)id, "at", ADDRESS_TEXT(at->host, at->port), "rank", rank);
+            JSON_OBJECT(JSON_INT("partition", index % n_views), JSON_INT("node", id),
+                        JSON_TEXT("at", ADDRESS_TEXT(at->host, at->port)), JSON_TAKE("rank", rank));
         if (json_array_append_new(rows, row) != 0) {
             return WEIR_ENOMEM;
         }
@@ -65,7 +66,7 @@ void media_homes_get(struct api_request *req)
     for (uint32_t i = 0; rc == 0 && i < MAX(n_views, homes_partitions(node->homes)); i++) {
         rc = add_rows(node, machine, i, n_views, rows);
     }
-    api_reply_query(req, rc, "homes", json_pack("{s:o}", "rows", rows));
+    api_reply_query(req, rc, "homes", JSON_OBJECT(JSON_TAKE("rows", rows)));
 }
 
 bool media_homes_places_on(const struct node *node, uint32_t node_id, const char *channel,

@@ -4,6 +4,7 @@
 #include "nodes/api/cluster/quorum.h"
 #include "nodes/api/request.h"
 #include "nodes/homes/homes.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/runtime/json/problems.h"
 #include "nodes/runtime/json/upgrade.h"
 #include "proto/calls/api.pb-c.h"
@@ -61,7 +62,7 @@ static void on_quorum(void *data, unsigned total, unsigned with_quorum)
     struct api_request *req = data;
     (void)json_object_set_new(
         req->prepared, "partitions",
-        json_pack("{s:i, s:i}", "total", (int)total, "with_quorum", (int)with_quorum));
+        JSON_OBJECT(JSON_INT("total", total), JSON_INT("with_quorum", with_quorum)));
     api_resume(req);
 }
 
@@ -84,13 +85,16 @@ static json_t *count_homes(const struct homes *homes)
 static json_t *row_of(const struct config_node *n, const struct front_node *front,
                       const json_t *counts)
 {
-    json_t *row = json_pack("{s:s, s:b, s:n, s:n, s:i, s:i, s:n, s:n, s:n, s:n, s:n}", "name",
-                            n->name, "up", 0, "version", "started_ms", "streams", 0, "viewers", 0,
-                            "load", "disk_bytes", "disk_free_bytes", "full_in_days", "problem");
+    json_t *row =
+        JSON_OBJECT(JSON_TEXT("name", n->name), JSON_FLAG("up", false), JSON_NONE("version"),
+                    JSON_NONE("started_ms"), JSON_INT("streams", 0), JSON_INT("viewers", 0),
+                    JSON_NONE("load"), JSON_NONE("disk_bytes"), JSON_NONE("disk_free_bytes"),
+                    JSON_NONE("full_in_days"), JSON_NONE("problem"));
     if (front != NULL && front->zone[0] != '\0') {
         json_int_t n_homes = json_integer_value(json_object_get(counts, n->name));
-        (void)json_object_update_new(row, json_pack("{s:b, s:s, s:I}", "up", front->is_live, "zone",
-                                                    front->zone, "home_of", n_homes));
+        (void)json_object_update_new(row, JSON_OBJECT(JSON_FLAG("up", front->is_live),
+                                                      JSON_TEXT("zone", front->zone),
+                                                      JSON_INT("home_of", n_homes)));
     }
     return row;
 }
@@ -119,7 +123,10 @@ static void get_nodes(struct api_request *req)
     const Weir__NodeStateRequest request = WEIR__NODE_STATE_REQUEST__INIT;
     struct node_rows rows = {.req = req};
     const struct upgrade upgrade = homes_upgrade(req->node->homes);
-    api_prepare(req, 200, json_pack("{s:[], s:o*}", "nodes", "upgrade", upgrade_json(&upgrade)));
+    api_prepare(req, 200,
+                JSON_OBJECT(JSON_TAKE("nodes", json_array()),
+                            JSON_WHEN(upgrade.phase != UPGRADE_UNKNOWN,
+                                      JSON_TAKE("upgrade", upgrade_json(&upgrade)))));
     if (req->prepared == NULL || !api_wait(req)) {
         return;
     }

@@ -9,6 +9,7 @@
 #include "nodes/api/field_error.h"
 #include "nodes/api/moderation/staff.h"
 #include "nodes/api/request.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/services/relays/operator_figures.h"
 #include "nodes/services/relays/relays.h"
 #include "views/accounts/relays.h"
@@ -40,7 +41,7 @@ static bool fetch_figures(struct api_request *req)
 static void get_relays(struct api_request *req)
 {
     if (api_catch_up(req, VIEW_ACCOUNTS, ACCOUNT_RELAYS_KEY) && fetch_figures(req)) {
-        api_reply(req, 200, json_pack("{s:o}", "relays", relays_json(req->node->relays)));
+        api_reply(req, 200, JSON_OBJECT(JSON_TAKE("relays", relays_json(req->node->relays))));
     }
 }
 
@@ -59,7 +60,7 @@ static void finish_change(struct api_request *req, const char *flag, bool value,
     }
     req->tolerant = true;
     if (staff_record(req, action, "", "", req->id)) {
-        api_reply(req, 200, json_pack("{s:s, s:b}", "name", req->id, flag, value));
+        api_reply(req, 200, JSON_OBJECT(JSON_TEXT("name", req->id), JSON_FLAG(flag, value)));
     }
 }
 
@@ -235,9 +236,10 @@ static void finish_addition(struct api_request *req, struct addition *a)
         return;
     }
     api_prepare(req, 201,
-                json_pack("{s:s, s:s, s:s, s:s, s:o, s:b}", "name", a->name, "public",
-                          a->public_url, "region", a->region, "token", a->token, "command",
-                          start_command(req, a), "trusted", false));
+                JSON_OBJECT(JSON_TEXT("name", a->name), JSON_TEXT("public", a->public_url),
+                            JSON_TEXT("region", a->region), JSON_TEXT("token", a->token),
+                            JSON_TAKE("command", start_command(req, a)),
+                            JSON_FLAG("trusted", false)));
     req->tolerant = true; /* the token must reach the operator */
     if (staff_record(req, "add_relay", "", "", a->name) && a->is_trusted) {
         trust_added(req, a->name);

@@ -10,6 +10,7 @@
 #include "nodes/api/homes.h"
 #include "nodes/api/payments/stopper.h"
 #include "nodes/api/payments/stripe_events.h"
+#include "nodes/runtime/json/build.h"
 #include "views/accounts/restored.h"
 
 /* Stripe delivers an event up to three days after it has made it. */
@@ -27,17 +28,17 @@ static void get_state(struct api_request *req)
         return;
     }
     if (s.stage == RESTORE_NONE) {
-        api_reply(req, 200, json_pack("{s:s}", "stage", restore_stage_name(RESTORE_NONE)));
+        api_reply(req, 200, JSON_OBJECT(JSON_TEXT("stage", restore_stage_name(RESTORE_NONE))));
         return;
     }
     api_reply(req, 200,
-              json_pack("{s:s, s:I, s:I, s:I, s:I, s:o, s:b}", "stage", restore_stage_name(s.stage),
-                        "restored_ms", (json_int_t)s.restored_ms, "backup_end_ms",
-                        (json_int_t)s.backup_end_ms, "backup_age_ms",
-                        (json_int_t)(api_now_ms(req) - s.backup_end_ms), "time_ms",
-                        (json_int_t)(s.time_ms != 0 ? s.time_ms : s.backup_end_ms), "original",
-                        json_sprintf("%016" PRIx64, s.original), "fetches_payments",
-                        stripe_is_provider(req->api)));
+              JSON_OBJECT(JSON_TEXT("stage", restore_stage_name(s.stage)),
+                          JSON_INT("restored_ms", s.restored_ms),
+                          JSON_INT("backup_end_ms", s.backup_end_ms),
+                          JSON_INT("backup_age_ms", api_now_ms(req) - s.backup_end_ms),
+                          JSON_INT("time_ms", s.time_ms != 0 ? s.time_ms : s.backup_end_ms),
+                          JSON_TAKE("original", json_sprintf("%016" PRIx64, s.original)),
+                          JSON_FLAG("fetches_payments", stripe_is_provider(req->api))));
 }
 
 static bool require_secret(struct api_request *req)
@@ -79,8 +80,8 @@ static void reply_events(struct api_request *req, const json_t *page)
 {
     json_t *events = json_object_get(page, "data");
     api_reply(req, 200,
-              json_pack("{s:O, s:b}", "events", events, "more",
-                        json_is_true(json_object_get(page, "has_more"))));
+              JSON_OBJECT(JSON_SHARE("events", events),
+                          JSON_FLAG("more", json_is_true(json_object_get(page, "has_more")))));
 }
 
 static void get_events(struct api_request *req)

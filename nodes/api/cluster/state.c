@@ -7,11 +7,13 @@
 
 #include "base/metrics.h"
 #include "base/text/strbuf.h"
+#include "net/json_text.h"
 #include "nodes/homes/refusal.h"
 #include "nodes/runtime/calls/calls.h"
 #include "nodes/runtime/condition.h"
 #include "nodes/runtime/disk_forecast.h"
 #include "nodes/runtime/disk_space.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/runtime/json/problems.h"
 #include "proto/calls/api.pb-c.h"
 
@@ -122,16 +124,16 @@ static json_t *state_json(const struct node *node)
     json_t *problems = problems_json(&list);
     bool measured = started_ms != 0;
     const struct disk_forecast forecast = disk_forecast_get(node->config);
-    return json_pack("{s:s, s:o, s:I, s:I, s:o, s:I, s:I, s:o, s:o, s:o, s:s, s:o*}", "version",
-                     number != NULL ? number + 1 : "", "started_ms",
-                     measured ? json_integer((json_int_t)started_ms) : json_null(), "streams",
-                     (json_int_t)streams, "viewers", (json_int_t)viewers, "load",
-                     measured ? json_real((double)load / 1000) : json_null(), "disk_bytes",
-                     (json_int_t)disk.total_bytes, "disk_free_bytes", (json_int_t)disk.free_bytes,
-                     "full_in_days", full_in_days(measured), "problem",
-                     problem_json(node, disk.free_bytes, problems), "problems", problems, "space",
-                     disk_level_name(forecast.level), "full_in_s",
-                     forecast.full_in_s >= 0 ? json_integer(forecast.full_in_s) : NULL);
+    return JSON_OBJECT(
+        JSON_TEXT("version", number != NULL ? number + 1 : ""),
+        JSON_TAKE("started_ms", measured ? json_integer((json_int_t)started_ms) : json_null()),
+        JSON_INT("streams", streams), JSON_INT("viewers", viewers),
+        JSON_TAKE("load", measured ? json_real((double)load / 1000) : json_null()),
+        JSON_INT("disk_bytes", disk.total_bytes), JSON_INT("disk_free_bytes", disk.free_bytes),
+        JSON_TAKE("full_in_days", full_in_days(measured)),
+        JSON_TAKE("problem", problem_json(node, disk.free_bytes, problems)),
+        JSON_TAKE("problems", problems), JSON_TEXT("space", disk_level_name(forecast.level)),
+        JSON_WHEN(forecast.full_in_s >= 0, JSON_INT("full_in_s", forecast.full_in_s)));
 }
 
 static void serve(void *node, struct incoming *in, const void *request)
@@ -139,7 +141,7 @@ static void serve(void *node, struct incoming *in, const void *request)
     Weir__NodeStateReply reply = WEIR__NODE_STATE_REPLY__INIT;
     json_t *state = state_json(node);
     (void)request;
-    reply.json = json_dumps(state, JSON_COMPACT);
+    reply.json = json_to_text(state, JSON_COMPACT);
     json_decref(state);
     if (reply.json == NULL) {
         call_fail(in, WEIR_ENOMEM);

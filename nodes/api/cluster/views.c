@@ -11,6 +11,7 @@
 #include "net/tls.h"
 #include "nodes/api/request.h"
 #include "nodes/homes/homes.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/runtime/legacy/members.h"
 #include "nodes/services/viewers/steering.h"
 
@@ -21,8 +22,8 @@ static void on_hash(struct view_hash *hash, int status)
     sodium_bin2hex(hex, sizeof(hex), hash->hash, sizeof(hash->hash));
     (void)api_check(req, status, "hash");
     (void)json_object_update_new(req->prepared,
-                                 json_pack("{s:I, s:I, s:s}", "offset", (json_int_t)hash->offset,
-                                           "keys", (json_int_t)hash->keys, "hash", hex));
+                                 JSON_OBJECT(JSON_INT("offset", hash->offset),
+                                             JSON_INT("keys", hash->keys), JSON_TEXT("hash", hex)));
     api_resume(req);
 }
 
@@ -35,7 +36,7 @@ static void reply_hash(struct api_request *req, enum view_topic topic, uint32_t 
     hash->data = req;
     api_prepare(
         req, 200,
-        json_pack("{s:s, s:i}", "topic", view_topic_names[topic], "partition", (int)partition));
+        JSON_OBJECT(JSON_TEXT("topic", view_topic_names[topic]), JSON_INT("partition", partition)));
     int rc = views_hash_start(req->views, topic, partition, hash, on_hash);
     if (rc != 0) {
         on_hash(hash, rc);
@@ -51,14 +52,16 @@ static void reply_offsets(struct api_request *req)
         for (uint32_t i = 0; i < n; i++) {
             int64_t offset = views_offset(req->views, (enum view_topic)t, i);
             json_array_append_new(
-                list, json_pack("{s:s, s:i, s:I, s:i, s:b}", "topic", view_topic_names[t],
-                                "partition", (int)i, "offset", (json_int_t)offset, "rules",
-                                (int)views_rules(req->views, (enum view_topic)t, i), "serves",
-                                node_serves(req->node, (enum view_topic)t, i)));
+                list,
+                JSON_OBJECT(JSON_TEXT("topic", view_topic_names[t]), JSON_INT("partition", i),
+                            JSON_INT("offset", offset),
+                            JSON_INT("rules", views_rules(req->views, (enum view_topic)t, i)),
+                            JSON_FLAG("serves", node_serves(req->node, (enum view_topic)t, i))));
         }
     }
-    json_t *answer = json_pack("{s:s, s:b, s:b, s:o}", "node", req->node->self->name, "ready",
-                               views_ready(req->views), "picture_refs", true, "views", list);
+    json_t *answer = JSON_OBJECT(JSON_TEXT("node", req->node->self->name),
+                                 JSON_FLAG("ready", views_ready(req->views)),
+                                 JSON_FLAG("picture_refs", true), JSON_TAKE("views", list));
     legacy_describe_views(req->node->homes, answer);
     api_reply(req, 200, answer);
 }
@@ -108,9 +111,11 @@ static void add_node(json_t *list, const struct node *node, const struct config_
     const struct config_node *n = &moved;
     config_follow_node(node->config, &moved);
     const char *https = serves_https(node, n) ? ADDRESS_TEXT(n->https.host, n->https.port) : NULL;
-    json_array_append_new(list, json_pack("{s:s, s:s, s:s?, s:s?}", "name", n->name, "http",
-                                          ADDRESS_TEXT(n->http.host, n->http.port), "https", https,
-                                          "public", n->public_url[0] ? n->public_url : NULL));
+    json_array_append_new(
+        list, JSON_OBJECT(JSON_TEXT("name", n->name),
+                          JSON_TEXT("http", ADDRESS_TEXT(n->http.host, n->http.port)),
+                          JSON_TEXT_OR_NULL("https", https),
+                          JSON_TEXT_OR_NULL("public", n->public_url[0] ? n->public_url : NULL)));
 }
 
 static bool takes_viewers(const struct front_node *front)
@@ -139,7 +144,7 @@ static void get_nodes(struct api_request *req)
     json_t *list = json_array();
     add_fronts(list, req->node);
     json_t *relays = steering_relays_json(req->node, req->ex, api_query(req, "channel"));
-    api_reply(req, 200, json_pack("{s:o, s:o*}", "nodes", list, "relays", relays));
+    api_reply(req, 200, JSON_OBJECT(JSON_TAKE("nodes", list), JSON_TAKE_IF_ANY("relays", relays)));
 }
 
 const struct endpoint api_views[] = {

@@ -6,6 +6,7 @@
 #include "nodes/homes/homes.h"
 #include "nodes/runtime/calls/calls.h"
 #include "nodes/runtime/disk_forecast.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/services/journal/published.h"
 #include "proto/calls/api.pb-c.h"
 
@@ -171,7 +172,7 @@ json_t *recording_warning_json(struct recording_warning warning)
     if (warning.kind == WARNING_NONE) {
         return NULL;
     }
-    return json_pack("{s:s, s:s*, s:o*}", "state", names[warning.kind].state, "reason",
-                     names[warning.kind].reason, "full_in_s",
-                     warning.full_in_s >= 0 ? json_integer(warning.full_in_s) : NULL);
+    return JSON_OBJECT(JSON_TEXT("state", names[warning.kind].state),
+                       JSON_TEXT_IF_ANY("reason", names[warning.kind].reason),
+                       JSON_WHEN(warning.full_in_s >= 0, JSON_INT("full_in_s", warning.full_in_s)));
 }

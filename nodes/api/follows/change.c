@@ -3,6 +3,7 @@
 
 #include "nodes/api/follows/follows.h"
 #include "nodes/api/limits.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/site/audience/right.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/follows/follows.h"
@@ -29,8 +30,8 @@ static void reply_followers(struct api_request *req, bool is_above_limit)
         (void)follows_count(req->views, FOLLOWS_OF_CHANNEL, req->name, &n);
     }
     api_reply(req, 200,
-              json_pack("{s:s, s:b, s:I}", "channel", req->name, "following", follows(req),
-                        "followers", (json_int_t)n));
+              JSON_OBJECT(JSON_TEXT("channel", req->name), JSON_FLAG("following", follows(req)),
+                          JSON_INT("followers", n)));
 }
 
 /* --- While older nodes run --- */

@@ -3,8 +3,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "net/json_text.h"
 #include "nodes/api/follows/follows.h"
 #include "nodes/api/homes.h"
+#include "nodes/runtime/json/build.h"
 #include "views/follows/follows.h"
 
 #define RECENT_MS 60000
@@ -12,14 +14,14 @@
 
 static int add_follow(void *list, const char *channel, int64_t since_ms)
 {
-    json_t *o = json_pack("{s:s, s:I}", "channel", channel, "since_ms", (json_int_t)since_ms);
+    json_t *o = JSON_OBJECT(JSON_TEXT("channel", channel), JSON_INT("since_ms", since_ms));
     return json_array_append_new(list, o) == 0 ? 0 : WEIR_ENOMEM;
 }
 
 /* NULL: the request is answered. */
 static json_t *read_list(struct api_request *req)
 {
-    json_t *answer = api_own_json(req, json_pack("{s:[]}", "follows"));
+    json_t *answer = api_own_json(req, JSON_OBJECT(JSON_TAKE("follows", json_array())));
     json_t *list = json_object_get(answer, "follows");
     int rc =
         list != NULL ? follows_of_user(req->views, req->user.name, add_follow, list) : WEIR_ENOMEM;
@@ -55,7 +57,7 @@ static json_t *remember_list(struct api_request *req, json_t *answer)
     if (!json_is_object(answer)) {
         return answer;
     }
-    char *text = json_dumps(answer, JSON_COMPACT);
+    char *text = json_to_text(answer, JSON_COMPACT);
     if (api_check(req, text != NULL ? 0 : WEIR_ENOMEM, "follows")) {
         memo_put(&req->api->follow_lists, key_of(req, key), text, steady_ms(req), RECENT_MS);
     }

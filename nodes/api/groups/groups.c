@@ -8,6 +8,7 @@
 #include "nodes/api/groups/invitations.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/moderation/staff.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/site/gate/text.h"
 #include "views/text.h"
 
@@ -59,9 +60,9 @@ json_t *group_id_json(uint64_t id)
 
 static json_t *group_json(const struct account_group *group)
 {
-    return json_pack("{s:o, s:s, s:s, s:I, s:I}", "id", group_id_json(group->id), "name",
-                     group->name, "owner", group->owner, "size", (json_int_t)group->n_members,
-                     "created_ms", (json_int_t)group->created_ms);
+    return JSON_OBJECT(JSON_TAKE("id", group_id_json(group->id)), JSON_TEXT("name", group->name),
+                       JSON_TEXT("owner", group->owner), JSON_INT("size", group->n_members),
+                       JSON_INT("created_ms", group->created_ms));
 }
 
 int group_add_json(void *array, const struct account_group *group)
@@ -74,8 +75,8 @@ static json_t *details_json(struct api_request *req, const struct account_group 
     json_t *json = group_json(group);
     json_t *members = json_array();
     (void)api_check(req, accounts_group_members(req->views, group, api_add_name, members), "group");
-    json_t *lists = json_pack("{s:o, s:o}", "members", members, "invitations",
-                              invitations_json(req, group->id));
+    json_t *lists = JSON_OBJECT(JSON_TAKE("members", members),
+                                JSON_TAKE("invitations", invitations_json(req, group->id)));
     (void)api_check(req, json_object_update_new(json, lists) == 0 ? 0 : WEIR_ENOMEM, "group");
     return json;
 }
@@ -137,7 +138,7 @@ static void list_groups(struct api_request *req)
     if (find_owner(req)) {
         json_t *groups = json_array();
         int rc = accounts_groups_of(req->views, req->user.name, group_add_json, groups);
-        api_reply_query(req, rc, "groups", json_pack("{s:o}", "groups", groups));
+        api_reply_query(req, rc, "groups", JSON_OBJECT(JSON_TAKE("groups", groups)));
     }
 }
 

@@ -10,6 +10,7 @@
 #include "nodes/api/groups/groups.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/site.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/site/policy/policy.h"
 #include "views/text.h"
 
@@ -61,10 +62,11 @@ static const char *id_of(const struct account_invite *invite, char ret_id[ENDPOI
 static json_t *invite_json(const struct node *node, const struct account_invite *invite)
 {
     char id[ENDPOINT_ID_SIZE];
-    return json_pack("{s:s, s:s, s:I, s:I, s:I, s:s, s:b}", "id", id_of(invite, id), "by",
-                     invite->by, "uses", (json_int_t)invite->n_uses, "used",
-                     (json_int_t)invite->n_used, "expires_ms", (json_int_t)invite->expires_ms,
-                     "channel", invite->channel, "signs_up", invitation_signs_up(node, invite));
+    return JSON_OBJECT(JSON_TEXT("id", id_of(invite, id)), JSON_TEXT("by", invite->by),
+                       JSON_INT("uses", invite->n_uses), JSON_INT("used", invite->n_used),
+                       JSON_INT("expires_ms", invite->expires_ms),
+                       JSON_TEXT("channel", invite->channel),
+                       JSON_FLAG("signs_up", invitation_signs_up(node, invite)));
 }
 
 struct listing {
@@ -107,8 +109,9 @@ static void get_invitations(struct api_request *req)
         api_require_rules(req, VIEW_ACCOUNTS, account_group_key(""), GROUP_RULES)) {
         collect(req, 0, &list);
         api_reply(req, 200,
-                  json_pack("{s:O, s:b, s:o*}", "invitations", list.items, "more",
-                            dated_list_is_full(&list), "next", dated_list_next(&list)));
+                  JSON_OBJECT(JSON_SHARE("invitations", list.items),
+                              JSON_FLAG("more", dated_list_is_full(&list)),
+                              JSON_WHEN(list.is_page, JSON_TAKE("next", dated_list_next(&list)))));
     }
 }
 
@@ -121,7 +124,7 @@ static void prepare_answer(struct api_request *req, const struct account_invite 
     site_url(req->node, site);
     json_t *answer = invite_json(req->node, invite);
     json_t *link = json_sprintf("%s/-/join?invitation=%s", site, code);
-    json_t *secret = json_pack("{s:s, s:o}", "invitation", code, "link", link);
+    json_t *secret = JSON_OBJECT(JSON_TEXT("invitation", code), JSON_TAKE("link", link));
     int rc = json_object_update_new(answer, secret) == 0 ? 0 : WEIR_ENOMEM;
     api_prepare(req, 201, answer);
     (void)api_check(req, rc, "invitation");

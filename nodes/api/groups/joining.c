@@ -4,6 +4,7 @@
 
 #include "nodes/api/groups/groups.h"
 #include "nodes/api/limits.h"
+#include "nodes/runtime/json/build.h"
 #include "views/accounts/sso.h"
 #include "views/accounts/standing.h"
 #include "views/ties/ties.h"
@@ -122,8 +123,10 @@ bool joining_enter(struct api_request *req, struct joining *joining)
 json_t *joining_result(struct api_request *req, const struct joining *joining)
 {
     const char *channel = joining->invite.channel;
-    return json_pack("{s:b, s:s}", "joined", is_member(req, joining), "channel",
-                     invitation_may_open(req->views, &joining->group, channel) ? channel : "");
+    return JSON_OBJECT(
+        JSON_FLAG("joined", is_member(req, joining)),
+        JSON_TEXT("channel",
+                  invitation_may_open(req->views, &joining->group, channel) ? channel : ""));
 }
 
 /* --- Requests --- */
@@ -133,10 +136,10 @@ static void get_invitation(struct api_request *req)
     struct joining j;
     if (joining_catch_up(req, req->id) && api_check(req, look_up(req, req->id, &j), "invitation")) {
         api_reply(req, 200,
-                  json_pack("{s:s, s:s, s:b, s:b, s:I}", "group", j.group.name, "owner",
-                            j.group.owner, "used_up", j.invite.n_used >= j.invite.n_uses,
-                            "signs_up", invitation_signs_up(req->node, &j.invite), "expires_ms",
-                            (json_int_t)j.invite.expires_ms));
+                  JSON_OBJECT(JSON_TEXT("group", j.group.name), JSON_TEXT("owner", j.group.owner),
+                              JSON_FLAG("used_up", j.invite.n_used >= j.invite.n_uses),
+                              JSON_FLAG("signs_up", invitation_signs_up(req->node, &j.invite)),
+                              JSON_INT("expires_ms", j.invite.expires_ms)));
     }
 }
 

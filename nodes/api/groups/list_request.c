@@ -4,6 +4,7 @@
 
 #include "nodes/api/accounts/mailboxes.h"
 #include "nodes/api/groups/groups.h"
+#include "nodes/runtime/json/build.h"
 #include "views/accounts/audience.h"
 #include "views/accounts/standing.h"
 
@@ -54,10 +55,10 @@ static void refuse_rows(struct api_request *req, const struct user_list *list, j
     json_t *rows = json_array();
     for (size_t i = 0; i < list->n_bad; i++) {
         const struct bad_row *bad = &list->bad[i];
-        (void)json_array_append_new(rows, json_pack("{s:I, s:s, s:s, s:s}", "line",
-                                                    (json_int_t)bad->line, "text", bad->text,
-                                                    "problem", problems[bad->problem].name,
-                                                    "message", problems[bad->problem].message));
+        (void)json_array_append_new(
+            rows, JSON_OBJECT(JSON_INT("line", bad->line), JSON_TEXT("text", bad->text),
+                              JSON_TEXT("problem", problems[bad->problem].name),
+                              JSON_TEXT("message", problems[bad->problem].message)));
     }
     (void)json_object_set_new(failure, "message", message);
     (void)json_object_set_new(failure, "rows", rows);
@@ -79,11 +80,12 @@ struct user_list *user_list_of_body(struct api_request *req, size_t users_max)
         api_error(req, 400, "not_a_list", "the list is no text; save the spreadsheet as CSV");
     } else if (rc == WEIR_ETOOBIG || list->n_users > users_max) {
         api_reply(req, 400,
-                  json_pack("{s:s, s:o, s:I}", "error", "long_list", "message",
-                            json_sprintf("a list has at most %zu users", users_max), "max",
-                            (json_int_t)users_max));
+                  JSON_OBJECT(
+                      JSON_TEXT("error", "long_list"),
+                      JSON_TAKE("message", json_sprintf("a list has at most %zu users", users_max)),
+                      JSON_INT("max", users_max)));
     } else if (api_check(req, rc, "list") && list->n_bad > 0) {
-        refuse_rows(req, list, json_pack("{s:s}", "error", "bad_rows"),
+        refuse_rows(req, list, JSON_OBJECT(JSON_TEXT("error", "bad_rows")),
                     json_sprintf("the list has %zu bad row%s; nothing was changed", list->n_bad,
                                  list->n_bad == 1 ? "" : "s"));
     }

@@ -129,9 +129,9 @@ static int add_membership(void *data, const struct account_group *group)
     if (json_array_size(m->list) == MEMBERSHIPS_MAX) {
         return 1;
     }
-    json_t *json =
-        json_pack("{s:o, s:s, s:s, s:s}", "id", group_id_json(group->id), "name",
-                  is_shown ? group->name : "", "owner", group->owner, "tie", tie_names[m->wanted]);
+    json_t *json = JSON_OBJECT(
+        JSON_TAKE("id", group_id_json(group->id)), JSON_TEXT("name", is_shown ? group->name : ""),
+        JSON_TEXT("owner", group->owner), JSON_TEXT("tie", tie_names[m->wanted]));
     return json_array_append_new(m->list, json) == 0 ? 0 : WEIR_ENOMEM;
 }
 
@@ -147,7 +147,7 @@ static void list_memberships(struct api_request *req)
         rc = accounts_memberships(req->views, m.user, add_membership, &m);
     }
     api_reply_query(req, rc, "groups",
-                    json_pack("{s:o, s:b}", "memberships", m.list, "more", rc > 0));
+                    JSON_OBJECT(JSON_TAKE("memberships", m.list), JSON_FLAG("more", rc > 0)));
 }
 
 static void get_memberships(struct api_request *req)

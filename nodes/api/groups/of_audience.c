@@ -5,6 +5,7 @@
 #include "nodes/api/groups/groups.h"
 #include "nodes/api/groups/list_request.h"
 #include "nodes/api/limits.h"
+#include "nodes/runtime/json/build.h"
 
 static bool is_usable(struct api_request *req, uint64_t id)
 {
@@ -96,7 +97,7 @@ static void get_groups(struct api_request *req)
     if (rc == 0) {
         rc = accounts_groups_of(req->views, "", group_add_json, groups);
     }
-    api_reply_query(req, rc, "groups", json_pack("{s:o}", "groups", groups));
+    api_reply_query(req, rc, "groups", JSON_OBJECT(JSON_TAKE("groups", groups)));
 }
 
 static void post_guest_list(struct api_request *req)
@@ -113,7 +114,7 @@ static void post_guest_list(struct api_request *req)
     for (size_t i = 0; rc == 0 && i < list->n_users; i++) {
         rc = api_add_name(guests, list->users[i]);
     }
-    api_reply_query(req, rc, "guests", json_pack("{s:o}", "guests", guests));
+    api_reply_query(req, rc, "guests", JSON_OBJECT(JSON_TAKE("guests", guests)));
 }
 
 const struct endpoint api_audience_groups[] = {

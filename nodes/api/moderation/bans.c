@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "nodes/api/request.h"
+#include "nodes/runtime/json/build.h"
 #include "proto/chat.pb-c.h"
 #include "views/chat/chat.h"
 
@@ -11,8 +12,8 @@
 
 static int list_ban(void *data, const struct chat_ban *b)
 {
-    json_t *o = json_pack("{s:s, s:s, s:s, s:I}", "user", b->user, "by", b->by, "reason", b->reason,
-                          "until_ms", (json_int_t)b->until_ms);
+    json_t *o = JSON_OBJECT(JSON_TEXT("user", b->user), JSON_TEXT("by", b->by),
+                            JSON_TEXT("reason", b->reason), JSON_INT("until_ms", b->until_ms));
     return json_array_append_new(data, o) == 0 ? 0 : WEIR_ENOMEM;
 }
 
@@ -23,7 +24,7 @@ static void get_bans(struct api_request *req)
     json_t *list = json_array();
     int rc = chat_bans_after(req->views, req->name, api_now_ms(req), after != NULL ? after : "",
                              PAGE, list_ban, list, next);
-    api_reply_query(req, rc, "bans", json_pack("{s:o, s:s}", "bans", list, "next", next));
+    api_reply_query(req, rc, "bans", JSON_OBJECT(JSON_TAKE("bans", list), JSON_TEXT("next", next)));
 }
 
 static bool submit(struct api_request *req, const ProtobufCMessage *m)
@@ -70,7 +71,7 @@ static void put_ban(struct api_request *req)
     }
     check_rank(req, user);
     if (submit(req, &m.base)) {
-        api_reply(req, 200, json_pack("{s:s, s:i}", "user", user, "seconds", (int)m.seconds));
+        api_reply(req, 200, JSON_OBJECT(JSON_TEXT("user", user), JSON_INT("seconds", m.seconds)));
     }
 }
 
@@ -82,7 +83,7 @@ static void delete_ban(struct api_request *req)
     m.user = user;
     m.by = api_author(req);
     if (submit(req, &m.base)) {
-        api_reply(req, 200, json_pack("{s:s}", "user", user));
+        api_reply(req, 200, JSON_OBJECT(JSON_TEXT("user", user)));
     }
 }
 

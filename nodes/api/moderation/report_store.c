@@ -8,6 +8,7 @@
 
 #include "base/text/strbuf.h"
 #include "nodes/api/accounts/owned.h"
+#include "nodes/runtime/json/build.h"
 
 #define CONTENT_MAX   16384
 #define HOUR_MS       3600000
@@ -72,11 +73,11 @@ static void start_put(struct api_request *req, const char *name, const struct re
     Weir__PrivateReport m = WEIR__PRIVATE_REPORT__INIT;
     bytes_init(&sealed, CONTENT_MAX);
     seal_put_json(&req->api->seal,
-                  json_pack("{s:I, s:I, s:s, s:s, s:I, s:s, s:s, s:s}", "broadcast",
-                            (json_int_t)report->broadcast, "clip", (json_int_t)report->clip,
-                            "channel", report->channel, "user", report->user, "offset",
-                            (json_int_t)report->offset, "text", report->text, "reason",
-                            report->reason, "by", report->by),
+                  JSON_OBJECT(JSON_INT("broadcast", report->broadcast),
+                              JSON_INT("clip", report->clip), JSON_TEXT("channel", report->channel),
+                              JSON_TEXT("user", report->user), JSON_INT("offset", report->offset),
+                              JSON_TEXT("text", report->text), JSON_TEXT("reason", report->reason),
+                              JSON_TEXT("by", report->by)),
                   &sealed);
     m.created_ms = report->created_ms;
     m.content = (ProtobufCBinaryData){sealed.len, sealed.data};
@@ -178,8 +179,8 @@ static int export_own(void *data, const Weir__PrivateRecord *record)
     if (!report_read(own->list->req->api, record, &r)) {
         return 0;
     }
-    json_t *item = json_pack("{s:s, s:s, s:s, s:I}", "channel", r.channel, "user", r.user, "reason",
-                             r.reason, "created_ms", (json_int_t)r.created_ms);
+    json_t *item = JSON_OBJECT(JSON_TEXT("channel", r.channel), JSON_TEXT("user", r.user),
+                               JSON_TEXT("reason", r.reason), JSON_INT("created_ms", r.created_ms));
     return json_array_append_new(own->list->items, item) == 0 ? 0 : WEIR_ENOMEM;
 }
 

@@ -10,6 +10,7 @@
 #include "nodes/api/moderation/report_store.h"
 #include "nodes/api/moderation/staff.h"
 #include "nodes/api/webhooks/webhooks.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/site/audience/right.h"
 #include "proto/chat.pb-c.h"
 #include "views/recording/recording.h"
@@ -136,7 +137,7 @@ static void post_reports(struct api_request *req)
     } else if (rc == WEIR_EBUSY) {
         api_error(req, 429, "rate_limited", "at most %d reports an hour", REPORTS_PER_HOUR);
     } else if (api_check(req, rc, "report")) {
-        api_prepare(req, 201, json_pack("{s:s}", "id", r.id));
+        api_prepare(req, 201, JSON_OBJECT(JSON_TEXT("id", r.id)));
         store_report(req, &r, is_of_visitor(req));
     }
 }
@@ -188,9 +189,10 @@ struct listing {
 
 static json_t *report_json(const struct report *r)
 {
-    json_t *o = json_pack("{s:s, s:s, s:s, s:s, s:s, s:[], s:i, s:I}", "id", r->id, "channel",
-                          r->channel, "user", r->user, "text", r->text, "reason", r->reason, "by",
-                          "count", 0, "created_ms", (json_int_t)r->created_ms);
+    json_t *o = JSON_OBJECT(JSON_TEXT("id", r->id), JSON_TEXT("channel", r->channel),
+                            JSON_TEXT("user", r->user), JSON_TEXT("text", r->text),
+                            JSON_TEXT("reason", r->reason), JSON_TAKE("by", json_array()),
+                            JSON_INT("count", 0), JSON_INT("created_ms", r->created_ms));
     (void)json_object_set_new(o, "offset",
                               r->offset == REPORT_NONE ? json_null() : json_integer(r->offset));
     (void)json_object_set_new(o, "reasons", json_array());
@@ -295,7 +297,7 @@ static void get_reports(struct api_request *req)
 static void delete_report(struct api_request *req)
 {
     if (reports_handled(req) && staff_record(req, "close_report", "", "", req->id)) {
-        api_reply(req, 200, json_pack("{s:s}", "handled", req->id));
+        api_reply(req, 200, JSON_OBJECT(JSON_TEXT("handled", req->id)));
     }
 }
 

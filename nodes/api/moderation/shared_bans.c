@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "nodes/api/homes.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/services/forwarding/forward.h"
 #include "nodes/site/gate/gate.h"
 #include "views/chat/record.h"
@@ -27,7 +28,7 @@ static void answer_bans(struct api_request *req)
             (void)json_array_append(banned, user);
         }
     }
-    api_reply(req, 200, json_pack("{s:o}", "banned", banned));
+    api_reply(req, 200, JSON_OBJECT(JSON_TAKE("banned", banned)));
 }
 
 const struct api_home_step home_shared_ban = {
@@ -105,7 +106,7 @@ bool shared_bans_ask_about(struct api_request *req, const char *room, json_t *us
         json_decref(users);
         return !req->answered;
     }
-    json_t *question = api_own_json(req, json_pack("{s:o}", "users", users));
+    json_t *question = api_own_json(req, JSON_OBJECT(JSON_TAKE("users", users)));
     if (!make_room_for_answers(req) ||
         !api_check(req, question != NULL ? 0 : WEIR_ENOMEM, "shared bans")) {
         return false;
@@ -126,7 +127,7 @@ void shared_bans_ask(struct api_request *req)
     const struct endpoint *e = req->endpoint;
     bool adds = strcmp(e->method, "POST") == 0 || strcmp(e->method, "PUT") == 0;
     if (e->right == API_USER && adds) {
-        shared_bans_ask_about(req, req->name, json_pack("[s]", req->who.user));
+        shared_bans_ask_about(req, req->name, JSON_LIST(JSON_TEXT(NULL, req->who.user)));
     }
 }
 

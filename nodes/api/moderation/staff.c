@@ -9,6 +9,7 @@
 #include "base/logging.h"
 #include "nodes/api/accounts/owned.h"
 #include "nodes/api/list.h"
+#include "nodes/runtime/json/build.h"
 
 #define ACTIONS_PAGE 100
 
@@ -93,9 +94,9 @@ static void submit_suspension(struct api_request *req, bool of_channel)
     m.of_channel = of_channel;
     m.on = suspends(req);
     m.reason = reason_of(req);
-    api_prepare(
-        req, 200,
-        json_pack("{s:s, s:b}", of_channel ? "channel" : "user", req->name, "suspended", m.on));
+    api_prepare(req, 200,
+                JSON_OBJECT(JSON_TEXT(of_channel ? "channel" : "user", req->name),
+                            JSON_FLAG("suspended", m.on)));
     if (!api_submit(req, "suspension", VIEW_ACCOUNTS, req->name, &m.base, 0) || !m.on) {
         return;
     }
@@ -142,10 +143,10 @@ static int list_action(void *data, int64_t offset, const Weir__StaffAction *a)
     char cursor[24];
     (void)snprintf(cursor, sizeof(cursor), "%" PRId64, offset);
     return api_list_add(data,
-                        json_pack("{s:I, s:s, s:s, s:s, s:s, s:s, s:s}", "time_ms",
-                                  (json_int_t)a->time, "action", a->action, "by", a->by, "reason",
-                                  a->reason, "user", a->user, "channel", a->channel, "target",
-                                  a->target),
+                        JSON_OBJECT(JSON_INT("time_ms", a->time), JSON_TEXT("action", a->action),
+                                    JSON_TEXT("by", a->by), JSON_TEXT("reason", a->reason),
+                                    JSON_TEXT("user", a->user), JSON_TEXT("channel", a->channel),
+                                    JSON_TEXT("target", a->target)),
                         cursor);
 }
 

@@ -10,6 +10,7 @@
 #include "base/metrics.h"
 #include "nodes/api/notify/mail_brand.h"
 #include "nodes/api/notify/mail_server.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/runtime/task_queue.h"
 #include "nodes/services/forwarding/forward.h"
 #include "nodes/services/forwarding/serving.h"
@@ -66,9 +67,9 @@ void mailer_start_queue(struct api *api, struct api_request *req, const char *to
     id_text(env_random_u64(api->node->env), id);
     bytes_init(&sealed, CONTENT_MAX);
     seal_put_json(&api->seal,
-                  json_pack("{s:s, s:s, s:s, s:s, s:I}", "to", to, "subject", words.subject, "text",
-                            words.text, "language", language, "link_lines",
-                            (json_int_t)words.link_lines),
+                  JSON_OBJECT(JSON_TEXT("to", to), JSON_TEXT("subject", words.subject),
+                              JSON_TEXT("text", words.text), JSON_TEXT("language", language),
+                              JSON_INT("link_lines", words.link_lines)),
                   &sealed);
     m.content = (ProtobufCBinaryData){sealed.len, sealed.data};
     m.created_ms = env_wall_ms(api->node->env);

@@ -13,6 +13,7 @@
 #include "nodes/api/notify/unsubscribe.h"
 #include "nodes/api/notify/user.h"
 #include "nodes/api/site.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/site/schedule/on_air.h"
 
 #define NOTIFICATION_COUNTERS(variable, by)                                                        \
@@ -38,8 +39,9 @@ static int make_push(struct notifier *n, const struct lifecycle_channel *live, c
     notifier_channel(n->api, live->name, &about);
     on_air_expect_title(n->api->node, n->api->zones, live->name, about.title);
     seal_code(&n->api->seal, "live", live->name, topic);
-    json_t *members = json_pack("{s:s, s:I, s:s+}", "title", about.title, "started_ms",
-                                (json_int_t)live->broadcast.since_ms, "url", "/", live->name);
+    json_t *members = JSON_OBJECT(JSON_TEXT("title", about.title),
+                                  JSON_INT("started_ms", live->broadcast.since_ms),
+                                  JSON_TAKE("url", json_sprintf("/%s", live->name)));
     char *text = notifier_push_text(n->api, live->name, members);
     if (text != NULL) {
         const struct push push = {

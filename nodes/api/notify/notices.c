@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "net/json_text.h"
 #include "nodes/api/accounts/email.h"
 #include "nodes/api/accounts/language.h"
 #include "nodes/api/notify/mail_brand.h"
@@ -12,6 +13,7 @@
 #include "nodes/api/notify/notifier.h"
 #include "nodes/api/notify/user.h"
 #include "nodes/api/site.h"
+#include "nodes/runtime/json/build.h"
 
 #define DAY_MS      86400000
 #define RETRY_MS    300000
@@ -85,9 +87,10 @@ static struct transfer *make_push(const struct offer *o, const char *language, c
         !make_words(o, language, &words)) {
         return NULL;
     }
-    json_t *json = json_pack("{s:s, s:s, s:s}", "display_name", o->notice->name, "title",
-                             words.subject, "url", o->notice->path);
-    char *text = json_dumps(json, JSON_COMPACT);
+    json_t *json =
+        JSON_OBJECT(JSON_TEXT("display_name", o->notice->name), JSON_TEXT("title", words.subject),
+                    JSON_TEXT("url", o->notice->path));
+    char *text = json_to_text(json, JSON_COMPACT);
     json_decref(json);
     if (text == NULL) {
         return NULL;

@@ -6,6 +6,7 @@
 #include "nodes/api/limits.h"
 #include "nodes/api/notify/notifier.h"
 #include "nodes/api/notify/user.h"
+#include "nodes/runtime/json/build.h"
 
 /* --- Settings --- */
 
@@ -14,9 +15,9 @@ static void get_notifications(struct api_request *req)
     struct notify_settings s = {0};
     int rc = notify_settings(req->views, req->who.user, &s);
     api_reply_query(req, rc, "notifications",
-                    json_pack("{s:b, s:b, s:s, s:o}", "live_push", s.push, "live_email", s.mail,
-                              "push_key", push_sender_key(req->api->notifier->sender), "devices",
-                              notify_devices(req->api, req->who.user)));
+                    JSON_OBJECT(JSON_FLAG("live_push", s.push), JSON_FLAG("live_email", s.mail),
+                                JSON_TEXT("push_key", push_sender_key(req->api->notifier->sender)),
+                                JSON_TAKE("devices", notify_devices(req->api, req->who.user))));
 }
 
 /* An absent member keeps the setting. */
@@ -28,7 +29,8 @@ static void put_notifications(struct api_request *req)
     m.no_push = !api_flag(req, "live_push", s.push);
     m.mail = api_flag(req, "live_email", s.mail);
     if (api_submit(req, "notifications", VIEW_PRIVATE, req->who.user, &m.base, 0)) {
-        api_reply(req, 200, json_pack("{s:b, s:b}", "live_push", !m.no_push, "live_email", m.mail));
+        api_reply(req, 200,
+                  JSON_OBJECT(JSON_FLAG("live_push", !m.no_push), JSON_FLAG("live_email", m.mail)));
     }
 }
 
@@ -97,8 +99,8 @@ static void post_push(struct api_request *req)
     parse_device(req, d);
     if (api_find_self(req) && store_device(req, d)) {
         api_reply(req, 200,
-                  json_pack("{s:s, s:s, s:I}", "id", d->id, "name", d->name, "created_ms",
-                            (json_int_t)d->created_ms));
+                  JSON_OBJECT(JSON_TEXT("id", d->id), JSON_TEXT("name", d->name),
+                              JSON_INT("created_ms", d->created_ms)));
     }
 }
 
@@ -111,7 +113,7 @@ static void delete_push(struct api_request *req)
     notify_device_start_erase(req, req->who.user, d.id);
     api_start_limit_release(req, LIMIT_DEVICES, req->who.user, d.id);
     if (api_await(req, "record")) {
-        api_reply(req, 200, json_pack("{s:s}", "deleted", d.id));
+        api_reply(req, 200, JSON_OBJECT(JSON_TEXT("deleted", d.id)));
     }
 }
 

@@ -5,6 +5,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "net/json_text.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/site/branding.h"
 #include "nodes/site/channel_look.h"
 #include "views/accounts/private.h"
@@ -81,11 +83,11 @@ char *notifier_push_text(struct api *api, const char *channel, json_t *members)
     struct notify_channel about;
     char logo[SITE_IMAGE_PATH_SIZE];
     notifier_channel(api, channel, &about);
-    json_t *json =
-        json_pack("{s:s, s:s, s:s*, s:s*}", "channel", channel, "display_name", about.display_name,
-                  "shown_name", about.shown_name[0] != '\0' ? about.shown_name : NULL, "icon",
-                  site_image_path(api->node, SITE_LOGO, logo) ? logo : NULL);
-    char *text = json_object_update(json, members) == 0 ? json_dumps(json, JSON_COMPACT) : NULL;
+    json_t *json = JSON_OBJECT(
+        JSON_TEXT("channel", channel), JSON_TEXT("display_name", about.display_name),
+        JSON_TEXT_IF_ANY("shown_name", about.shown_name[0] != '\0' ? about.shown_name : NULL),
+        JSON_TEXT_IF_ANY("icon", site_image_path(api->node, SITE_LOGO, logo) ? logo : NULL));
+    char *text = json_object_update(json, members) == 0 ? json_to_text(json, JSON_COMPACT) : NULL;
     json_decref(members);
     json_decref(json);
     return text;

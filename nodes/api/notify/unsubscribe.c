@@ -1,6 +1,7 @@
 #include "nodes/api/notify/unsubscribe.h"
 
 #include "nodes/api/notify/user.h"
+#include "nodes/runtime/json/build.h"
 
 #define PURPOSE "unsubscribe"
 #define MINUTES (365 * 24 * 60)
@@ -29,7 +30,7 @@ static void post_unsubscribe(struct api_request *req)
         return;
     }
     if (api_catch_up(req, VIEW_PRIVATE, NULL) && stop_mails(req)) {
-        api_reply(req, 200, json_pack("{s:b}", "live_email", false));
+        api_reply(req, 200, JSON_OBJECT(JSON_FLAG("live_email", false)));
     }
 }
 

@@ -7,6 +7,7 @@
 #include <sodium.h>
 
 #include "base/text/strbuf.h"
+#include "nodes/runtime/json/build.h"
 
 #define CONTENT_MAX 4096
 #define BASE64URL   sodium_base64_VARIANT_URLSAFE_NO_PADDING
@@ -110,8 +111,9 @@ static int list_device(void *data, const Weir__PrivateRecord *record)
     if (!notify_device_read(l->api, record, &d) || !notify_device_belongs(l->api, l->user, d.id)) {
         return 0;
     }
-    return json_array_append_new(l->list, json_pack("{s:s, s:s, s:I}", "id", d.id, "name", d.name,
-                                                    "created_ms", (json_int_t)d.created_ms));
+    return json_array_append_new(l->list,
+                                 JSON_OBJECT(JSON_TEXT("id", d.id), JSON_TEXT("name", d.name),
+                                             JSON_INT("created_ms", d.created_ms)));
 }
 
 json_t *notify_devices(struct api *api, const char *user)
@@ -148,8 +150,8 @@ bool notify_device_put(struct api_request *req, const struct notify_device *devi
     (void)snprintf(name, sizeof(name), "%s.%s", req->who.user, device->id);
     bytes_init(&sealed, CONTENT_MAX);
     seal_put_json(&req->api->seal,
-                  json_pack("{s:s, s:s, s:s, s:s}", "endpoint", device->endpoint, "p256dh", point,
-                            "auth", auth, "name", device->name),
+                  JSON_OBJECT(JSON_TEXT("endpoint", device->endpoint), JSON_TEXT("p256dh", point),
+                              JSON_TEXT("auth", auth), JSON_TEXT("name", device->name)),
                   &sealed);
     (void)api_check(req, bytes_error(&sealed), "device");
     m.created_ms = device->created_ms;

@@ -6,6 +6,7 @@
 #include "nodes/api/openapi/shape.h"
 #include "nodes/api/slices.h"
 #include "nodes/api/subject.h"
+#include "nodes/runtime/json/build.h"
 
 #define JSON_TYPE "application/json"
 #define RESPONSES "#/components/responses/"
@@ -21,8 +22,9 @@ struct description {
 static void put_parameter(json_t *parameters, const struct field *f, const char *place)
 {
     (void)json_array_append_new(parameters,
-                                json_pack("{s:s, s:s, s:b, s:o}", "name", f->name, "in", place,
-                                          "required", f->is_required, "schema", field_schema(f)));
+                                JSON_OBJECT(JSON_TEXT("name", f->name), JSON_TEXT("in", place),
+                                            JSON_FLAG("required", f->is_required),
+                                            JSON_TAKE("schema", field_schema(f))));
 }
 
 /* "/api/channels/NAME" as "/api/channels/{name}", with its parameters. */
@@ -58,8 +60,8 @@ static json_t *body_schema(const struct field *fields)
             (void)json_array_append_new(required, json_string(f.name));
         }
     }
-    return json_pack("{s:s, s:o, s:o}", "type", "object", "properties", properties, "required",
-                     required);
+    return JSON_OBJECT(JSON_TEXT("type", "object"), JSON_TAKE("properties", properties),
+                       JSON_TAKE("required", required));
 }
 
 static void put_request(const struct endpoint *e, json_t *operation, json_t *parameters)
@@ -67,14 +69,19 @@ static void put_request(const struct endpoint *e, json_t *operation, json_t *par
     if (endpoint_takes_json(e)) {
         (void)json_object_set_new(
             operation, "requestBody",
-            json_pack("{s:{s:{s:o}}}", "content", JSON_TYPE, "schema", body_schema(e->takes)));
+            JSON_OBJECT(JSON_TAKE(
+                "content",
+                JSON_OBJECT(JSON_TAKE(JSON_TYPE,
+                                      JSON_OBJECT(JSON_TAKE("schema", body_schema(e->takes))))))));
         return;
     }
     FIELD_FOREACH(f, e->takes)
     {
         if (f->type == FIELD_FILE) {
-            (void)json_object_set_new(operation, "requestBody",
-                                      json_pack("{s:{s:{}}}", "content", f->media_type));
+            (void)json_object_set_new(
+                operation, "requestBody",
+                JSON_OBJECT(
+                    JSON_TAKE("content", JSON_OBJECT(JSON_TAKE(f->media_type, json_object())))));
         } else if (!f->is_hidden) {
             put_parameter(parameters, f, "query");
         }
@@ -91,14 +98,17 @@ static void put_response(struct shape_reader *r, json_t *responses)
     }
     (void)json_object_update_missing_new(
         responses,
-        json_pack("{s:{s:s+, s:{}}}", status, "description", "status ", status, "content"));
+        JSON_OBJECT(JSON_TAKE(
+            status, JSON_OBJECT(JSON_TAKE("description", json_sprintf("status %s", status)),
+                                JSON_TAKE("content", json_object())))));
     json_t *content = json_object_get(json_object_get(responses, status), "content");
     size_t len = strcspn(r->at, ";");
     if (memchr(r->at, '/', len) != NULL) {
         (void)json_object_setn_new(content, r->at, len, json_object());
         r->at += len;
     } else if (len > 0) {
-        (void)json_object_set_new(content, JSON_TYPE, json_pack("{s:o}", "schema", shape_read(r)));
+        (void)json_object_set_new(content, JSON_TYPE,
+                                  JSON_OBJECT(JSON_TAKE("schema", shape_read(r))));
     }
 }
 
@@ -111,13 +121,15 @@ static json_t *responses_of(const struct endpoint *e, struct description *d)
     } while (shape_accept(&r, "; "));
     d->failed = d->failed || r.failed || *r.at != '\0';
     if (strcmp(e->method, "GET") == 0) {
-        (void)json_object_update_new(responses, json_pack("{s:{s:s}, s:{s:s}}", "206", "$ref",
-                                                          RESPONSES "Range", "304", "$ref",
-                                                          RESPONSES "Unchanged"));
+        (void)json_object_update_new(
+            responses,
+            JSON_OBJECT(JSON_TAKE("206", JSON_OBJECT(JSON_TEXT("$ref", RESPONSES "Range"))),
+                        JSON_TAKE("304", JSON_OBJECT(JSON_TEXT("$ref", RESPONSES "Unchanged")))));
     }
-    (void)json_object_update_new(responses,
-                                 json_pack("{s:{s:s}, s:{s:s}}", "308", "$ref", RESPONSES "Https",
-                                           "default", "$ref", RESPONSES "Error"));
+    (void)json_object_update_new(
+        responses,
+        JSON_OBJECT(JSON_TAKE("308", JSON_OBJECT(JSON_TEXT("$ref", RESPONSES "Https"))),
+                    JSON_TAKE("default", JSON_OBJECT(JSON_TEXT("$ref", RESPONSES "Error")))));
     return responses;
 }
 
@@ -132,17 +144,21 @@ static void put_endpoint(const struct endpoint *e, struct description *d)
     }
     bytes_init(&path, 256);
     put_path(e->path, &path, parameters);
-    json_t *operation = json_pack("{s:s, s:s, s:o}", "summary", e->about, "x-right",
-                                  api_right_name(e->right), "responses", responses_of(e, d));
+    json_t *operation =
+        JSON_OBJECT(JSON_TEXT("summary", e->about), JSON_TEXT("x-right", api_right_name(e->right)),
+                    JSON_TAKE("responses", responses_of(e, d)));
     if (e->right != API_ANYONE) {
         (void)json_object_set_new(operation, "x-pass", json_boolean(endpoint_takes_pass(e)));
     }
     put_request(e, operation, parameters);
     (void)json_object_set_new(operation, "parameters", parameters);
-    (void)json_object_set_new(operation, "security",
-                              e->right == API_ANYONE ? json_array()
-                                                     : json_pack("[{s:[]}, {s:[]}, {s:[]}]",
-                                                                 "session", "token", "secret"));
+    (void)json_object_set_new(
+        operation, "security",
+        e->right == API_ANYONE
+            ? json_array()
+            : JSON_LIST(JSON_TAKE(NULL, JSON_OBJECT(JSON_TAKE("session", json_array()))),
+                        JSON_TAKE(NULL, JSON_OBJECT(JSON_TAKE("token", json_array()))),
+                        JSON_TAKE(NULL, JSON_OBJECT(JSON_TAKE("secret", json_array())))));
     json_t *item = json_object_getn(paths, (const char *)path.data, path.len);
     if (item == NULL) {
         item = json_object();
@@ -168,28 +184,41 @@ static const struct endpoint *row_at(const struct role *const *roles, size_t num
 
 static json_t *common_responses(void)
 {
-    json_t *error = json_pack("{s:s, s:{s:{}, s:{s:{s:s}}}}", "description",
-                              "the reason, for programs and for people", "content", "text/plain",
-                              JSON_TYPE, "schema", "$ref", "#/components/schemas/Failure");
-    json_t *range =
-        json_pack("{s:s, s:{s:{}}}", "description", "the bytes that Range names", "content", "*/*");
-    return json_pack("{s:o, s:o, s:{s:s}, s:{s:s}}", "Error", error, "Range", range, "Unchanged",
-                     "description", "If-None-Match names this answer", "Https", "description",
-                     "the same address with HTTPS");
+    json_t *error = JSON_OBJECT(
+        JSON_TEXT("description", "the reason, for programs and for people"),
+        JSON_TAKE(
+            "content",
+            JSON_OBJECT(JSON_TAKE("text/plain", json_object()),
+                        JSON_TAKE(JSON_TYPE,
+                                  JSON_OBJECT(JSON_TAKE(
+                                      "schema", JSON_OBJECT(JSON_TEXT(
+                                                    "$ref", "#/components/schemas/Failure"))))))));
+    json_t *range = JSON_OBJECT(JSON_TEXT("description", "the bytes that Range names"),
+                                JSON_TAKE("content", JSON_OBJECT(JSON_TAKE("*/*", json_object()))));
+    return JSON_OBJECT(
+        JSON_TAKE("Error", error), JSON_TAKE("Range", range),
+        JSON_TAKE("Unchanged",
+                  JSON_OBJECT(JSON_TEXT("description", "If-None-Match names this answer"))),
+        JSON_TAKE("Https", JSON_OBJECT(JSON_TEXT("description", "the same address with HTTPS"))));
 }
 
 /* The caller frees `root`. */
 static struct description description_begin(const struct role *const *roles)
 {
     json_t *schemas = json_object();
-    json_t *schemes =
-        json_pack("{s:{s:s, s:s, s:s}, s:{s:s, s:s, s:s}, s:{s:s, s:s}}", "secret", "type",
-                  "apiKey", "in", "header", "name", "X-Weir-Secret", "session", "type", "apiKey",
-                  "in", "cookie", "name", NODE_COOKIE, "token", "type", "http", "scheme", "bearer");
-    json_t *root =
-        json_pack("{s:s, s:{s:s, s:s}, s:{}, s:{s:o, s:o, s:o}}", "openapi", "3.1.0", "info",
-                  "title", "Weir", "version", "1", "paths", "components", "securitySchemes",
-                  schemes, "responses", common_responses(), "schemas", schemas);
+    json_t *schemes = JSON_OBJECT(
+        JSON_TAKE("secret", JSON_OBJECT(JSON_TEXT("type", "apiKey"), JSON_TEXT("in", "header"),
+                                        JSON_TEXT("name", "X-Weir-Secret"))),
+        JSON_TAKE("session", JSON_OBJECT(JSON_TEXT("type", "apiKey"), JSON_TEXT("in", "cookie"),
+                                         JSON_TEXT("name", NODE_COOKIE))),
+        JSON_TAKE("token", JSON_OBJECT(JSON_TEXT("type", "http"), JSON_TEXT("scheme", "bearer"))));
+    json_t *root = JSON_OBJECT(
+        JSON_TEXT("openapi", "3.1.0"),
+        JSON_TAKE("info", JSON_OBJECT(JSON_TEXT("title", "Weir"), JSON_TEXT("version", "1"))),
+        JSON_TAKE("paths", json_object()),
+        JSON_TAKE("components", JSON_OBJECT(JSON_TAKE("securitySchemes", schemes),
+                                            JSON_TAKE("responses", common_responses()),
+                                            JSON_TAKE("schemas", schemas))));
     return (struct description){.roles = roles,
                                 .root = root,
                                 .definitions = {.at = answer_shapes, .schemas = schemas},

@@ -3,6 +3,8 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "nodes/runtime/json/build.h"
+
 #define SCHEMAS "#/components/schemas/"
 
 struct word {
@@ -56,14 +58,15 @@ static void add_unique(struct shape_reader *r, json_t *object, struct word name,
 
 static json_t *object_schema(void)
 {
-    return json_pack("{s:s, s:{}, s:[]}", "type", "object", "properties", "required");
+    return JSON_OBJECT(JSON_TEXT("type", "object"), JSON_TAKE("properties", json_object()),
+                       JSON_TAKE("required", json_array()));
 }
 
 static json_t *default_schema(struct word name)
 {
     size_t n = strlen("_ms");
     bool is_time = name.len > n && memcmp(name.text + name.len - n, "_ms", n) == 0;
-    return json_pack("{s:s}", "type", is_time ? "integer" : "string");
+    return JSON_OBJECT(JSON_TEXT("type", is_time ? "integer" : "string"));
 }
 
 static json_t *read_members(struct shape_reader *r)
@@ -92,7 +95,7 @@ static json_t *read_primary(struct shape_reader *r)
                                            {"null", "null"},     {"object", "object"}};
     for (size_t i = 0; i < sizeof(types) / sizeof(types[0]); i++) {
         if (shape_accept(r, types[i][0])) {
-            return json_pack("{s:s}", "type", types[i][1]);
+            return JSON_OBJECT(JSON_TEXT("type", types[i][1]));
         }
     }
     if (shape_accept(r, "{")) {
@@ -101,16 +104,18 @@ static json_t *read_primary(struct shape_reader *r)
     if (shape_accept(r, "'")) {
         const struct word value = read_until(r, "'");
         require(r, shape_accept(r, "'"));
-        return json_pack("{s:s, s:[s%]}", "type", "string", "enum", value.text, value.len);
+        return JSON_OBJECT(
+            JSON_TEXT("type", "string"),
+            JSON_TAKE("enum", JSON_LIST(JSON_TAKE(NULL, json_stringn(value.text, value.len)))));
     }
     if (shape_accept(r, "Dict<")) {
         json_t *values = shape_read(r);
         require(r, shape_accept(r, ">"));
-        return json_pack("{s:s, s:o}", "type", "object", "additionalProperties", values);
+        return JSON_OBJECT(JSON_TEXT("type", "object"), JSON_TAKE("additionalProperties", values));
     }
     const struct word name = read_name(r);
     require(r, json_object_getn(r->schemas, name.text, name.len) != NULL);
-    return json_pack("{s:s+%}", "$ref", SCHEMAS, name.text, name.len);
+    return JSON_OBJECT(JSON_TAKE("$ref", json_sprintf(SCHEMAS "%.*s", (int)name.len, name.text)));
 }
 
 /* Takes `part`. Unlike allOf, a flat object lets a validator find members that no part has. */
@@ -129,7 +134,7 @@ static json_t *read_alternative(struct shape_reader *r)
 {
     json_t *schema = read_primary(r);
     if (shape_accept(r, "[]")) {
-        return json_pack("{s:s, s:o}", "type", "array", "items", schema);
+        return JSON_OBJECT(JSON_TEXT("type", "array"), JSON_TAKE("items", schema));
     }
     while (shape_accept(r, "&")) {
         json_t *whole = object_schema();
@@ -149,7 +154,8 @@ json_t *shape_read(struct shape_reader *r)
             0) {
             json_decref(other);
         } else {
-            schema = json_pack("{s:[o, o]}", "anyOf", schema, other);
+            schema = JSON_OBJECT(
+                JSON_TAKE("anyOf", JSON_LIST(JSON_TAKE(NULL, schema), JSON_TAKE(NULL, other))));
         }
     }
     require(r, schema != NULL);

@@ -4,6 +4,7 @@
 #include "nodes/api/homes.h"
 #include "nodes/api/moderation/staff.h"
 #include "nodes/api/payments/purchase.h"
+#include "nodes/runtime/json/build.h"
 #include "views/ledger/newest.h"
 #include "views/text.h"
 
@@ -24,8 +25,9 @@ static int note_entry(const struct search *s, const struct ledger_entry *e)
     if (dated_list_is_before(&s->found, e->append_ms) || !purchase_begins_at(e, key)) {
         return 0;
     }
-    return dated_list_add(&s->found, json_pack("{s:s, s:s, s:I}", "channel", e->after.channel,
-                                               "key", key, "time_ms", (json_int_t)e->append_ms));
+    return dated_list_add(&s->found,
+                          JSON_OBJECT(JSON_TEXT("channel", e->after.channel), JSON_TEXT("key", key),
+                                      JSON_INT("time_ms", e->append_ms)));
 }
 
 static int note_of_user(void *data, const struct ledger_entry *e, const Weir__LedgerRecord *m)

@@ -7,6 +7,7 @@
 #include "nodes/api/field_error.h"
 #include "nodes/api/list.h"
 #include "nodes/api/payments/payments.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/site/channel_settings.h"
 
 #define ENTRY_WORK 7 /* work of an entry, beyond other items */
@@ -30,16 +31,16 @@ static int add_line(void *data, const struct ledger_earning *e)
     (void)snprintf(month, sizeof(month), "%04u-%02u", e->month / 100, e->month % 100);
     json_t *owed = json_object_get(s->owed, currency);
     if (owed == NULL) {
-        owed = json_pack("{s:i, s:I}", "digits", payments_digits(currency), "minor", (json_int_t)0);
+        owed = JSON_OBJECT(JSON_INT("digits", payments_digits(currency)), JSON_INT("minor", 0));
         (void)json_object_set_new(s->owed, currency, owed);
     }
     json_int_t sum = json_integer_value(json_object_get(owed, "minor")) + e->minor;
     (void)json_object_set_new(owed, "minor", json_integer(sum));
     return json_array_append_new(
-        s->lines,
-        json_pack("{s:s, s:s, s:s, s:i, s:I, s:I}", "month", month, "currency", currency, "line",
-                  e->line < LEDGER_LINES ? lines[e->line] : "", "tier", (int)e->tier, "count",
-                  (json_int_t)e->count, "minor", (json_int_t)e->minor));
+        s->lines, JSON_OBJECT(JSON_TEXT("month", month), JSON_TEXT("currency", currency),
+                              JSON_TEXT("line", e->line < LEDGER_LINES ? lines[e->line] : ""),
+                              JSON_INT("tier", e->tier), JSON_INT("count", e->count),
+                              JSON_INT("minor", e->minor)));
 }
 
 static void get_earnings(struct api_request *req)
@@ -47,7 +48,8 @@ static void get_earnings(struct api_request *req)
     struct statement s = {json_array(), json_object()};
     int rc = ledger_earnings(req->views, req->name, add_line, &s);
     (void)api_check(req, rc, "earnings");
-    api_reply_with(req, 200, json_pack("{s:o, s:o}", "owed", s.owed, "lines", s.lines), "");
+    api_reply_with(req, 200, JSON_OBJECT(JSON_TAKE("owed", s.owed), JSON_TAKE("lines", s.lines)),
+                   "");
 }
 
 /* --- The entries behind it --- */
@@ -84,14 +86,15 @@ static int add_entry(void *data, const struct ledger_entry *e, const Weir__Ledge
         return api_list_skip(l, cursor);
     }
     (void)api_list_spend(l, ENTRY_WORK);
-    return api_list_add(l,
-                        json_pack("{s:I, s:s, s:s, s:s, s:i, s:s, s:I, s:I, s:i, s:I}", "time_ms",
-                                  (json_int_t)e->append_ms, "kind", ledger_kind_name(e->kind),
-                                  "key", e->key, "user", is_hidden ? "" : e->after.user, "tier",
-                                  (int)e->tier, "currency", ledger_currency_name(m->currency),
-                                  "minor", (json_int_t)minor, "paid_minor", (json_int_t)paid,
-                                  "partition", (int)e->partition, "offset", (json_int_t)e->offset),
-                        cursor);
+    return api_list_add(
+        l,
+        JSON_OBJECT(JSON_INT("time_ms", e->append_ms), JSON_TEXT("kind", ledger_kind_name(e->kind)),
+                    JSON_TEXT("key", e->key), JSON_TEXT("user", is_hidden ? "" : e->after.user),
+                    JSON_INT("tier", e->tier),
+                    JSON_TEXT("currency", ledger_currency_name(m->currency)),
+                    JSON_INT("minor", minor), JSON_INT("paid_minor", paid),
+                    JSON_INT("partition", e->partition), JSON_INT("offset", e->offset)),
+        cursor);
 }
 
 static int entries_step(struct api_list *l)
@@ -163,10 +166,10 @@ static void get_prices(struct api_request *req)
     policy_price_limits(req->node, &lowest, &highest);
     channel_setting_get(req->node, channel_setting_find("prices"), req->name, &own);
     json_t *json = payments_json(req->api, req->name);
-    (void)json_object_update_new(json,
-                                 json_pack("{s:b, s:o, s:o, s:o}", "own", own.text[0] != '\0',
-                                           "site", prices_json(&site), "lowest",
-                                           prices_json(&lowest), "highest", prices_json(&highest)));
+    (void)json_object_update_new(json, JSON_OBJECT(JSON_FLAG("own", own.text[0] != '\0'),
+                                                   JSON_TAKE("site", prices_json(&site)),
+                                                   JSON_TAKE("lowest", prices_json(&lowest)),
+                                                   JSON_TAKE("highest", prices_json(&highest))));
     api_reply(req, 200, json);
 }
 
@@ -220,8 +223,8 @@ static void post_payout(struct api_request *req)
         return;
     }
     api_reply(req, 201,
-              json_pack("{s:s, s:s, s:I, s:s}", "channel", req->name, "currency", postings.currency,
-                        "minor", (json_int_t)minor, "reference", m.reference));
+              JSON_OBJECT(JSON_TEXT("channel", req->name), JSON_TEXT("currency", postings.currency),
+                          JSON_INT("minor", minor), JSON_TEXT("reference", m.reference)));
 }
 
 /* --- Another owner --- */

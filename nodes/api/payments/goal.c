@@ -4,13 +4,14 @@
 #include "nodes/api/limits.h"
 #include "nodes/api/payments/payments.h"
 #include "nodes/api/request.h"
+#include "nodes/runtime/json/build.h"
 
 static json_t *goal_json(const struct ledger_goal *g)
 {
     const char *currency = ledger_currency_name(g->currency);
-    return json_pack("{s:s, s:s, s:i, s:I, s:I}", "title", g->title, "currency", currency, "digits",
-                     payments_digits(currency), "minor", (json_int_t)g->minor, "paid_minor",
-                     (json_int_t)g->paid_minor);
+    return JSON_OBJECT(JSON_TEXT("title", g->title), JSON_TEXT("currency", currency),
+                       JSON_INT("digits", payments_digits(currency)), JSON_INT("minor", g->minor),
+                       JSON_INT("paid_minor", g->paid_minor));
 }
 
 static void get_goal(struct api_request *req)
@@ -19,7 +20,7 @@ static void get_goal(struct api_request *req)
     bool is_closed = accounts_channel_state_of(req->views, req->name) == ACCOUNT_CLOSED;
     int rc = is_closed ? WEIR_ENOTFOUND : ledger_goal_of(req->views, req->name, &g);
     api_reply_query(req, rc == WEIR_ENOTFOUND ? 0 : rc, "goal",
-                    json_pack("{s:o}", "goal", rc == 0 ? goal_json(&g) : json_null()));
+                    JSON_OBJECT(JSON_TAKE("goal", rc == 0 ? goal_json(&g) : json_null())));
 }
 
 static void put_goal(struct api_request *req)
@@ -36,8 +37,8 @@ static void put_goal(struct api_request *req)
     payments_key(req->api, "goal", key);
     if (payments_submit(req, req->name, key, &m.base, &none, 0)) {
         api_reply(req, 200,
-                  json_pack("{s:s, s:s, s:I}", "title", m.title, "currency", none.currency, "minor",
-                            (json_int_t)m.amount_minor));
+                  JSON_OBJECT(JSON_TEXT("title", m.title), JSON_TEXT("currency", none.currency),
+                              JSON_INT("minor", m.amount_minor)));
     }
 }
 

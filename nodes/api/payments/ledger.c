@@ -3,9 +3,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "net/json_text.h"
 #include "nodes/api/homes.h"
 #include "nodes/api/list.h"
 #include "nodes/api/payments/payments.h"
+#include "nodes/runtime/json/build.h"
 #include "proto/ledger.pb-c.h"
 #include "views/accounts/accounts.h"
 #include "views/ledger/ledger.h"
@@ -20,10 +22,11 @@ static const int64_t tier_price_minor[LEDGER_TIER_MAX + 1] = {0, 499, 999, 2499}
 
 static json_t *sub_json(const struct ledger_sub *s)
 {
-    return json_pack("{s:s, s:s, s:i, s:b, s:s, s:i, s:I, s:I}", "channel", s->channel, "user",
-                     s->user, "tier", (int)s->tier, "gift", s->gift, "by", s->by, "months_total",
-                     (int)s->months_total, "started_ms", (json_int_t)s->started_ms, "expires_ms",
-                     (json_int_t)s->expires_ms);
+    return JSON_OBJECT(JSON_TEXT("channel", s->channel), JSON_TEXT("user", s->user),
+                       JSON_INT("tier", s->tier), JSON_FLAG("gift", s->gift),
+                       JSON_TEXT("by", s->by), JSON_INT("months_total", s->months_total),
+                       JSON_INT("started_ms", s->started_ms),
+                       JSON_INT("expires_ms", s->expires_ms));
 }
 
 static json_t *present_sub_json(const struct api_list *l, const struct ledger_sub *stored)
@@ -331,7 +334,7 @@ static int add_balance(void *data, uint32_t partition, const char *account, int6
 static void balances_end(struct api_list *l)
 {
     const struct balances *b = l->state;
-    char *others = json_dumps(b->others, JSON_COMPACT);
+    char *others = json_to_text(b->others, JSON_COMPACT);
     bytes_printf(&l->out, ",\"next\":null,\"other_currencies\":%s",
                  others == NULL ? "null" : others);
     free(others);
@@ -481,7 +484,7 @@ static void join_checks(struct api_request *req)
     for (size_t i = 0; i < json_array_size(answers); i++) {
         entries += json_integer_value(json_object_get(json_array_get(answers, i), "entries"));
     }
-    api_reply(req, 200, json_pack("{s:b, s:I}", "balanced", 1, "entries", entries));
+    api_reply(req, 200, JSON_OBJECT(JSON_FLAG("balanced", true), JSON_INT("entries", entries)));
 }
 
 static void get_check(struct api_request *req)
@@ -513,8 +516,8 @@ static int add_entry(struct api_list *l, const struct ledger_entry *e)
     }
     json_t *entry = entry_json(e, false), *postings = json_array();
     for (size_t i = 0; rc == 0 && i < m->n_postings; i++) {
-        json_t *posting = json_pack("{s:s, s:I}", "account", m->postings[i]->account,
-                                    "amount_minor", (json_int_t)m->postings[i]->amount_minor);
+        json_t *posting = JSON_OBJECT(JSON_TEXT("account", m->postings[i]->account),
+                                      JSON_INT("amount_minor", m->postings[i]->amount_minor));
         rc = json_array_append_new(postings, posting) == 0 ? 0 : WEIR_ENOMEM;
     }
     const char *currency = ledger_currency_name(strlen(m->currency) < 4 ? m->currency : "");

@@ -5,6 +5,7 @@
 
 #include "nodes/api/moderation/shared_bans.h"
 #include "nodes/api/payments/payments.h"
+#include "nodes/runtime/json/build.h"
 #include "proto/chat.pb-c.h"
 #include "views/accounts/accounts.h"
 #include "views/chat/chat.h"
@@ -16,11 +17,12 @@
 
 json_t *order_json(const struct payment_order *o)
 {
-    return json_pack("{s:i, s:s, s:s, s:s, s:s, s:s, s:s, s:i, s:i, s:i, s:b, s:s}", "kind",
-                     (int)o->kind, "channel", o->channel, "user", o->user, "to", o->to, "key",
-                     o->key, "currency", o->currency, "text", o->text, "tier", (int)o->tier,
-                     "count", (int)o->count, "minor", (int)o->minor, "anonymous", o->anonymous,
-                     "page", o->page);
+    return JSON_OBJECT(JSON_INT("kind", o->kind), JSON_TEXT("channel", o->channel),
+                       JSON_TEXT("user", o->user), JSON_TEXT("to", o->to), JSON_TEXT("key", o->key),
+                       JSON_TEXT("currency", o->currency), JSON_TEXT("text", o->text),
+                       JSON_INT("tier", o->tier), JSON_INT("count", o->count),
+                       JSON_INT("minor", o->minor), JSON_FLAG("anonymous", o->anonymous),
+                       JSON_TEXT("page", o->page));
 }
 
 bool order_take(const json_t *json, struct payment_order *o)

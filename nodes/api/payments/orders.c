@@ -11,6 +11,7 @@
 #include "nodes/api/payments/payments.h"
 #include "nodes/api/payments/purchase.h"
 #include "nodes/homes/homes.h"
+#include "nodes/runtime/json/build.h"
 #include "views/accounts/subscriptions.h"
 
 #define TIP_MIN   100
@@ -112,7 +113,7 @@ static bool ask_bans_of_recipients(struct api_request *req)
     api_name_parse(api_text(req, "to"), to);
     json_t *recipients = api_number(req, "count", 0) > 0
                              ? payments_room_writers(req, req->name, req->who.user)
-                             : json_pack("[s]", to);
+                             : JSON_LIST(JSON_TEXT(NULL, to));
     return shared_bans_ask_about(req, req->name, recipients);
 }
 
@@ -194,26 +195,23 @@ static uint32_t present_price(const struct own_subs *own, const char *channel,
 }
 
 /* A plan keeps its price until its tier is changed. NULL: it is unknown. */
-static json_t *price_json(const struct own_subs *own, const char *channel,
-                          const struct ledger_plan *plan)
+static struct json_field price_field(const struct own_subs *own, const char *channel,
+                                     const struct ledger_plan *plan)
 {
     int64_t minor = plan->paid_minor;
     if (plan->tier != plan->paid_tier) {
         minor = present_price(own, channel, plan, plan->tier);
     }
-    return minor != 0 ? payments_amount_json(minor, ledger_currency_name(plan->currency)) : NULL;
+    const char *currency = ledger_currency_name(plan->currency);
+    return JSON_WHEN(minor != 0, JSON_TAKE("price", payments_amount_json(minor, currency)));
 }
 
-/* NULL: the tier can't be changed. */
 static json_t *change_prices_json(const struct own_subs *own, const char *channel,
                                   const struct ledger_plan *plan)
 {
-    if (present_price(own, channel, plan, 1) == 0) {
-        return NULL;
-    }
     json_t *list = json_array();
     for (uint32_t tier = 1; tier <= LEDGER_TIER_MAX; tier++) {
-        (void)json_array_append_new(list, json_integer(present_price(own, channel, plan, tier)));
+        list = json_with_element(list, json_integer(present_price(own, channel, plan, tier)));
     }
     return list;
 }
@@ -226,8 +224,9 @@ static json_t *tiers_json(const struct own_subs *own, const struct ledger_sub *s
     (void)ledger_sub_tiers(own->views, s, own->now_ms, until_ms);
     for (int tier = LEDGER_TIER_MAX; tier >= 1; tier--) {
         if (until_ms[tier - 1] != 0) {
-            (void)json_array_append_new(list, json_pack("{s:i, s:I}", "tier", tier, "until_ms",
-                                                        (json_int_t)until_ms[tier - 1]));
+            (void)json_array_append_new(
+                list,
+                JSON_OBJECT(JSON_INT("tier", tier), JSON_INT("until_ms", until_ms[tier - 1])));
         }
     }
     return list;
@@ -245,15 +244,18 @@ static int add_sub(void *data, const struct ledger_sub *stored)
     bool is_plan = rc == 0 && plan.ended_ms == 0 && !is_left_from_trial(own->payments, &plan);
     return json_array_append_new(
         own->list,
-        json_pack("{s:s, s:i, s:s, s:i, s:I, s:I, s:I, s:b, s:i, s:b, s:b, s:b, s:o*, s:o*, s:o}",
-                  "channel", s.channel, "tier", (int)s.tier, "by", s.by, "months_total",
-                  (int)s.months_total, "started_ms", (json_int_t)s.started_ms, "expires_ms",
-                  (json_int_t)s.expires_ms, "paid_until_ms", (json_int_t)plan.until_ms, "plan",
-                  is_plan, "plan_tier", (int)plan.tier, "renews", is_plan && plan.renews, "paused",
-                  is_plan && plan.paused_ms != 0, "card",
-                  own->payments != NULL && own->payments->provider->manage != NULL, "price",
-                  price_json(own, s.channel, &plan), "change_prices",
-                  change_prices_json(own, s.channel, &plan), "tiers", tiers_json(own, stored)));
+        JSON_OBJECT(
+            JSON_TEXT("channel", s.channel), JSON_INT("tier", s.tier), JSON_TEXT("by", s.by),
+            JSON_INT("months_total", s.months_total), JSON_INT("started_ms", s.started_ms),
+            JSON_INT("expires_ms", s.expires_ms), JSON_INT("paid_until_ms", plan.until_ms),
+            JSON_FLAG("plan", is_plan), JSON_INT("plan_tier", plan.tier),
+            JSON_FLAG("renews", is_plan && plan.renews),
+            JSON_FLAG("paused", is_plan && plan.paused_ms != 0),
+            JSON_FLAG("card", own->payments != NULL && own->payments->provider->manage != NULL),
+            price_field(own, s.channel, &plan),
+            JSON_WHEN(present_price(own, s.channel, &plan, 1) != 0,
+                      JSON_TAKE("change_prices", change_prices_json(own, s.channel, &plan))),
+            JSON_TAKE("tiers", tiers_json(own, stored))));
 }
 
 static int add_subs(struct own_subs *own, const char *channel)
@@ -300,8 +302,8 @@ static void join_subs(struct api_request *req)
         return;
     }
     api_reply_with(req, 200,
-                   json_pack("{s:o, s:o*}", "subscriptions", api_joined(answers, "subscriptions"),
-                             "incomplete", req->is_incomplete ? json_true() : NULL),
+                   JSON_OBJECT(JSON_TAKE("subscriptions", api_joined(answers, "subscriptions")),
+                               JSON_WHEN(req->is_incomplete, JSON_FLAG("incomplete", true))),
                    "");
 }
 
@@ -317,7 +319,7 @@ static void get_subs(struct api_request *req)
     }
     struct own_subs own = {req, req->views, json_array(), req->api->payments, api_now_ms(req)};
     (void)api_check(req, add_subs(&own, channel), "subscriptions");
-    api_reply_with(req, 200, json_pack("{s:o}", "subscriptions", own.list), "");
+    api_reply_with(req, 200, JSON_OBJECT(JSON_TAKE("subscriptions", own.list)), "");
 }
 
 const struct api_home_step home_own_subs = {
@@ -391,8 +393,8 @@ static void put_sub(struct api_request *req)
         tier != 0 ? change_tier(req, &plan, tier) : change_renewal(req, &plan, renews);
     if (is_changed && book_change(req, &plan)) {
         api_reply(req, 200,
-                  json_pack("{s:s, s:b, s:i}", "channel", req->name, "renews", plan.renews, "tier",
-                            (int)plan.tier));
+                  JSON_OBJECT(JSON_TEXT("channel", req->name), JSON_FLAG("renews", plan.renews),
+                              JSON_INT("tier", plan.tier)));
     }
 }
 
@@ -476,17 +478,18 @@ static int add_payment(void *data, const struct ledger_entry *e, const Weir__Led
         return 0;
     }
     json_t *json = payments_amount_json(ledger_record_minor(m), m->currency);
-    (void)json_object_update_new(json, json_pack("{s:s, s:s, s:I}", "channel", m->channel, "kind",
-                                                 ledger_kind_name(e->kind), "time_ms",
-                                                 (json_int_t)e->append_ms));
+    (void)json_object_update_new(json, JSON_OBJECT(JSON_TEXT("channel", m->channel),
+                                                   JSON_TEXT("kind", ledger_kind_name(e->kind)),
+                                                   JSON_INT("time_ms", e->append_ms)));
     if (e->kind == LEDGER_TIP) {
-        (void)json_object_update_new(
-            json, json_pack("{s:s, s:b}", "text", m->tip->text, "anonymous", m->tip->anonymous));
+        (void)json_object_update_new(json, JSON_OBJECT(JSON_TEXT("text", m->tip->text),
+                                                       JSON_FLAG("anonymous", m->tip->anonymous)));
     } else {
-        (void)json_object_update_new(json,
-                                     json_pack("{s:s, s:i, s:i, s:b}", "to", e->after.user, "tier",
-                                               (int)e->tier, "months", (int)e->months, "anonymous",
-                                               e->kind == LEDGER_PAYMENT && m->payment->anonymous));
+        (void)json_object_update_new(
+            json, JSON_OBJECT(
+                      JSON_TEXT("to", e->after.user), JSON_INT("tier", e->tier),
+                      JSON_INT("months", e->months),
+                      JSON_FLAG("anonymous", e->kind == LEDGER_PAYMENT && m->payment->anonymous)));
     }
     return json_array_append_new(paid->items, json) == 0 ? 0 : WEIR_ENOMEM;
 }

@@ -3,6 +3,7 @@
 #include "nodes/api/limits.h"
 #include "nodes/api/payments/payments.h"
 #include "nodes/api/payments/purchase.h"
+#include "nodes/runtime/json/build.h"
 
 #define LISTED_MAX 200 /* in one answer */
 
@@ -14,11 +15,11 @@ struct listing {
 static json_t *purpose_json(const struct ledger_entry *e, const Weir__LedgerRecord *m)
 {
     if (e->kind == LEDGER_TIP) {
-        return json_pack("{s:s, s:s, s:b}", "kind", "tip", "text", m->tip->text, "anonymous",
-                         m->tip->anonymous);
+        return JSON_OBJECT(JSON_TEXT("kind", "tip"), JSON_TEXT("text", m->tip->text),
+                           JSON_FLAG("anonymous", m->tip->anonymous));
     }
-    return json_pack("{s:s, s:s, s:i, s:b}", "kind", "gift", "to", e->after.user, "tier",
-                     (int)e->tier, "anonymous", m->payment->anonymous);
+    return JSON_OBJECT(JSON_TEXT("kind", "gift"), JSON_TEXT("to", e->after.user),
+                       JSON_INT("tier", e->tier), JSON_FLAG("anonymous", m->payment->anonymous));
 }
 
 static int add_entry(void *data, const struct ledger_entry *e, const Weir__LedgerRecord *m)
@@ -33,9 +34,9 @@ static int add_entry(void *data, const struct ledger_entry *e, const Weir__Ledge
     bool is_refunded = ledger_refund_entry(l->req->views, m->channel, e->key, &refund) == 0;
     json_t *item = payments_amount_json(ledger_record_minor(m), m->currency);
     (void)json_object_update_new(item, purpose_json(e, m));
-    (void)json_object_update_new(item,
-                                 json_pack("{s:s, s:I, s:b}", "channel", m->channel, "time_ms",
-                                           (json_int_t)e->append_ms, "refunded", is_refunded));
+    (void)json_object_update_new(item, JSON_OBJECT(JSON_TEXT("channel", m->channel),
+                                                   JSON_INT("time_ms", e->append_ms),
+                                                   JSON_FLAG("refunded", is_refunded)));
     return dated_list_add(&l->list, item);
 }
 

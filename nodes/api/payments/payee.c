@@ -4,6 +4,7 @@
 
 #include "nodes/api/accounts/password.h"
 #include "nodes/api/limits.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/site/channel_settings.h"
 
 #define DETAILS_CHARACTERS_MAX 500
@@ -20,9 +21,9 @@ json_t *payee_json(struct api_request *req)
         opened = seal_open_json(&req->api->seal, r->payee->content.data, r->payee->content.len);
     }
     const char *details = json_string_value(json_object_get(opened, "details"));
-    json_t *json = json_pack("{s:s, s:s, s:I}", "user", req->user.name, "details",
-                             details != NULL ? details : "", "changed_ms",
-                             (json_int_t)(r != NULL && details != NULL ? r->payee->changed_ms : 0));
+    json_t *json = JSON_OBJECT(
+        JSON_TEXT("user", req->user.name), JSON_TEXT("details", details != NULL ? details : ""),
+        JSON_INT("changed_ms", r != NULL && details != NULL ? r->payee->changed_ms : 0));
     json_decref(opened);
     return json;
 }
@@ -59,7 +60,7 @@ static bool store(struct api_request *req, const struct setting_value *value)
         return api_erase_personal(req, PRIVATE_BODY(PAYEE));
     }
     bytes_init(&sealed, SETTING_BYTES_MAX);
-    seal_put_json(&req->api->seal, json_pack("{s:s}", "details", value->text), &sealed);
+    seal_put_json(&req->api->seal, JSON_OBJECT(JSON_TEXT("details", value->text)), &sealed);
     if (api_check(req, bytes_error(&sealed), "details")) {
         m.content = (ProtobufCBinaryData){sealed.len, sealed.data};
         m.changed_ms = api_now_ms(req);

@@ -11,6 +11,7 @@
 
 #include "base/text/affix.h"
 #include "config/redact.h"
+#include "nodes/runtime/json/build.h"
 #include "views/accounts/restored.h"
 
 /* --- Configuration --- */
@@ -175,8 +176,8 @@ void payments_key(struct api *api, const char *prefix, char ret_key[LEDGER_KEY_M
 json_t *payments_amount_json(int64_t minor, const char *currency)
 {
     currency = ledger_currency_name(currency);
-    return json_pack("{s:I, s:s, s:i}", "minor", (json_int_t)minor, "currency", currency, "digits",
-                     payments_digits(currency));
+    return JSON_OBJECT(JSON_INT("minor", minor), JSON_TEXT("currency", currency),
+                       JSON_INT("digits", payments_digits(currency)));
 }
 
 json_t *payments_json(const struct api *api, const char *channel)
@@ -190,8 +191,8 @@ json_t *payments_json(const struct api *api, const char *channel)
     } else {
         policy_prices(api->node, &prices);
     }
-    return json_pack("{s:i, s:o}", "share", (int)policy_share(api->node), "prices",
-                     prices_json(&prices));
+    return JSON_OBJECT(JSON_INT("share", policy_share(api->node)),
+                       JSON_TAKE("prices", prices_json(&prices)));
 }
 
 uint32_t payments_price(const struct node *node, const char *channel, uint32_t tier,

@@ -5,6 +5,7 @@
 
 #include "nodes/api/homes.h"
 #include "nodes/api/payments/stripe_events.h"
+#include "nodes/runtime/json/build.h"
 
 bool purchase_begins_at(const struct ledger_entry *e, char ret_key[LEDGER_KEY_MAX + 1])
 {
@@ -119,11 +120,12 @@ json_t *purchase_json(const struct purchase *p)
     const struct payment_order *o = &p->order;
     json_t *json = payments_amount_json(p->paid_minor, o->currency);
     json_t *more =
-        json_pack("{s:s, s:s, s:s, s:s, s:s, s:i, s:i, s:b, s:s, s:I}", "channel", o->channel,
-                  "key", o->key, "kind", kinds[o->kind], "user", o->user, "to", o->to, "tier",
-                  (int)o->tier, "count", (int)o->count, "anonymous", o->anonymous, "provider",
-                  p->provider != NULL ? p->provider->name : "manual", "refunded_minor",
-                  (json_int_t)p->refunded_minor);
+        JSON_OBJECT(JSON_TEXT("channel", o->channel), JSON_TEXT("key", o->key),
+                    JSON_TEXT("kind", kinds[o->kind]), JSON_TEXT("user", o->user),
+                    JSON_TEXT("to", o->to), JSON_INT("tier", o->tier), JSON_INT("count", o->count),
+                    JSON_FLAG("anonymous", o->anonymous),
+                    JSON_TEXT("provider", p->provider != NULL ? p->provider->name : "manual"),
+                    JSON_INT("refunded_minor", p->refunded_minor));
     if (json_object_update_new(json, more) != 0) {
         json_decref(json);
         return NULL;
@@ -148,9 +150,9 @@ bool purchase_list_begin(struct api_request *req, size_t max, struct dated_list 
 void purchase_list_reply(struct api_request *req, const struct dated_list *list)
 {
     api_reply_with(req, 200,
-                   json_pack("{s:O, s:o*, s:o*}", "payments", list->items, "next",
-                             dated_list_next(list), "incomplete",
-                             req->is_incomplete ? json_true() : NULL),
+                   JSON_OBJECT(JSON_SHARE("payments", list->items),
+                               JSON_WHEN(list->is_page, JSON_TAKE("next", dated_list_next(list))),
+                               JSON_WHEN(req->is_incomplete, JSON_FLAG("incomplete", true))),
                    "");
 }
 

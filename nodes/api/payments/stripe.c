@@ -13,6 +13,7 @@
 #include "base/logging.h"
 #include "base/text/strbuf.h"
 #include "nodes/api/site.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/site/audience/paywall.h"
 
 #define TRIES          3
@@ -189,7 +190,7 @@ static void open_page(struct api_request *req, struct transfer *t)
     if (url[0] == '\0') {
         api_error(req, 503, "provider", "the payment provider has named no page");
     } else {
-        api_reply(req, 200, json_pack("{s:s}", "location", url));
+        api_reply(req, 200, JSON_OBJECT(JSON_TEXT("location", url)));
     }
 }
 

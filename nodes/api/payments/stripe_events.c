@@ -20,6 +20,7 @@
 #include "nodes/api/payments/stopper.h"
 #include "nodes/api/payments/stripe_page.h"
 #include "nodes/api/payments/stripe_unbooked.h"
+#include "nodes/runtime/json/build.h"
 #include "views/text.h"
 
 METRIC_STATIC_ARRAY(counter, webhooks, "weir_payments_webhooks_total",
@@ -596,7 +597,7 @@ struct stripe_event *stripe_book_event(struct api_request *req, const struct api
     if (api_own(req, e, log_rejection) == NULL) {
         return NULL;
     }
-    api_prepare(req, 200, json_pack("{s:b}", "received", 1));
+    api_prepare(req, 200, JSON_OBJECT(JSON_FLAG("received", true)));
     book_body(e);
     return req->answered ? NULL : e;
 }

@@ -3,6 +3,8 @@
 #include <stdbool.h>
 #include <string.h>
 
+#include "nodes/runtime/json/build.h"
+
 struct span {
     const char *at, *end;
 };
@@ -74,7 +76,7 @@ static json_t *parse_event(struct span text)
         return event;
     }
     const struct span id = member_of(text, "\"id\"");
-    return json_pack("{s:o}", "id", json_loadb(id.at, length_of(id), JSON_DECODE_ANY, NULL));
+    return JSON_OBJECT(JSON_TAKE("id", json_loadb(id.at, length_of(id), JSON_DECODE_ANY, NULL)));
 }
 
 json_t *stripe_salvage_page(const char *text, size_t len)
@@ -93,6 +95,7 @@ json_t *stripe_salvage_page(const char *text, size_t len)
         return NULL;
     }
     bool is_cut = length_of(rest) == 0;
-    return json_pack("{s:o, s:b}", "data", events, "has_more",
-                     is_cut || !equals(member_of(page, "\"has_more\""), "false"));
+    return JSON_OBJECT(
+        JSON_TAKE("data", events),
+        JSON_FLAG("has_more", is_cut || !equals(member_of(page, "\"has_more\""), "false")));
 }

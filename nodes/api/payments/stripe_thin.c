@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "nodes/api/payments/stripe_events.h"
+#include "nodes/runtime/json/build.h"
 
 #define API_ROOT "/v1/"
 
@@ -28,8 +29,9 @@ static bool use_present_object(struct api_request *req, bool is_test)
     }
     const char *type = stripe_snapshot_type(stripe_text(req->body, "type"));
     json_t *event =
-        json_pack("{s:s, s:s, s:I, s:b, s:{s:O}}", "id", stripe_text(req->body, "id"), "type", type,
-                  "created", (json_int_t)created_s, "livemode", !is_test, "data", "object", object);
+        JSON_OBJECT(JSON_TEXT("id", stripe_text(req->body, "id")), JSON_TEXT("type", type),
+                    JSON_INT("created", created_s), JSON_FLAG("livemode", !is_test),
+                    JSON_TAKE("data", JSON_OBJECT(JSON_SHARE("object", object))));
     req->body = api_own_json(req, event);
     return !req->answered;
 }

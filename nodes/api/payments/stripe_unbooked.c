@@ -7,6 +7,7 @@
 #include "base/logging.h"
 #include "nodes/api/notify/notifier.h"
 #include "nodes/api/payments/stripe_events.h"
+#include "nodes/runtime/json/build.h"
 
 #define ID_BITS         39    /* far below the times that are the ids of fetches */
 #define WEBHOOK_WAIT_MS 10000 /* a refund's event may have overtaken that of its payment */
@@ -91,8 +92,9 @@ static int list_task(void *data, const Weir__Task *task)
     if (json_array_size(l->events) == l->max) {
         return 1;
     }
-    json_t *event = json_pack("{s:s, s:I, s:s}", "id", task->subject, "attempts",
-                              (json_int_t)task->failures, "problem", task->error);
+    json_t *event =
+        JSON_OBJECT(JSON_TEXT("id", task->subject), JSON_INT("attempts", task->failures),
+                    JSON_TEXT("problem", task->error));
     return json_array_append_new(l->events, event) == 0 ? 0 : WEIR_ENOMEM;
 }
 
@@ -103,7 +105,8 @@ static void get_unbooked(struct api_request *req)
     }
     struct listing l = {json_array(), LISTED_MAX};
     int rc = tasks_each(req->views, TASK_FETCH_PAYMENTS, list_task, &l);
-    api_reply_query(req, rc, "events", json_pack("{s:o, s:b}", "events", l.events, "more", rc > 0));
+    api_reply_query(req, rc, "events",
+                    JSON_OBJECT(JSON_TAKE("events", l.events), JSON_FLAG("more", rc > 0)));
 }
 
 const struct api_home_step home_unbooked = {.name = "unbooked", .run = get_unbooked};

@@ -6,6 +6,7 @@
 #include "nodes/api/payments/payments.h"
 #include "nodes/api/request.h"
 #include "nodes/api/site.h"
+#include "nodes/runtime/json/build.h"
 
 #define MONTH_MS (30 * 86400000LL)
 
@@ -18,7 +19,9 @@ static void buy(struct api_request *req, const struct payment_order *o)
     (void)api_check(req, seal_to_text(&req->api->seal, order_json(&own), text) ? 0 : WEIR_ETOOBIG,
                     "order");
     site_buyer_url(req, site);
-    api_reply(req, 200, json_pack("{s:s++}", "location", site, "/api/payments/test?order=", text));
+    api_reply(req, 200,
+              JSON_OBJECT(JSON_TAKE("location",
+                                    json_sprintf("%s/api/payments/test?order=%s", site, text))));
 }
 
 const struct payment_provider payments_test = {.name = "test", .buy = buy};

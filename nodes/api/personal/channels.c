@@ -5,6 +5,7 @@
 #include "nodes/api/personal/choice.h"
 #include "nodes/api/personal/upcoming.h"
 #include "nodes/api/slices.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/site/audience/right.h"
 #include "nodes/site/channel_look.h"
 #include "nodes/site/channel_owner.h"
@@ -28,10 +29,11 @@ static json_t *personal_channel_json(struct views *views, const struct chosen_ch
 {
     struct account_channel ch;
     if (!chosen->is_visible || accounts_channel(views, chosen->name, &ch) != 0) {
-        return json_pack("{s:s}", "name", chosen->name);
+        return JSON_OBJECT(JSON_TEXT("name", chosen->name));
     }
-    json_t *json = json_pack("{s:s, s:s, s:s, s:s}", "name", ch.name, "owner", ch.owner, "title",
-                             chosen->shows_live ? ch.title : "", "language", ch.language);
+    json_t *json = JSON_OBJECT(JSON_TEXT("name", ch.name), JSON_TEXT("owner", ch.owner),
+                               JSON_TEXT("title", chosen->shows_live ? ch.title : ""),
+                               JSON_TEXT("language", ch.language));
     channel_byline_add(views, ch.name, json);
     choice_add_tie(chosen, json);
     return json;
@@ -83,8 +85,8 @@ static void get_channels(struct api_request *req)
         last = ch->name;
     }
     api_reply(req, 200,
-              json_pack("{s:o, s:s?, s:b}", "channels", list, "next", next, "incomplete",
-                        req->is_incomplete));
+              JSON_OBJECT(JSON_TAKE("channels", list), JSON_TEXT_OR_NULL("next", next),
+                          JSON_FLAG("incomplete", req->is_incomplete)));
 }
 
 /* --- The home screen --- */
@@ -135,9 +137,11 @@ static void get_home(struct api_request *req)
     if (choice == NULL) {
         return;
     }
-    json_t *home = api_own_json(req, json_pack("{s:[], s:[], s:[], s:[], s:b}", "channels",
-                                               "events", "other_channels", "other_events",
-                                               "incomplete", req->is_incomplete));
+    json_t *home = api_own_json(req, JSON_OBJECT(JSON_TAKE("channels", json_array()),
+                                                 JSON_TAKE("events", json_array()),
+                                                 JSON_TAKE("other_channels", json_array()),
+                                                 JSON_TAKE("other_events", json_array()),
+                                                 JSON_FLAG("incomplete", req->is_incomplete)));
     struct shelf own = {0}, other = {0};
     shelf_init(&own, home, "channels", "events");
     shelf_init(&other, home, "other_channels", "other_events");

@@ -7,6 +7,7 @@
 #include "nodes/api/homes.h"
 #include "nodes/api/personal/signal.h"
 #include "nodes/api/slices.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/services/viewers/viewers.h"
 #include "nodes/site/audience/related.h"
 #include "nodes/site/audience/right.h"
@@ -36,10 +37,9 @@ static json_t *live_json(const struct node *node, const char *channel)
         return NULL;
     }
     uint64_t viewers = node->viewers != NULL ? viewers_count(node->viewers, channel) : 0;
-    return json_pack("{s:o, s:I, s:I, s:b}", "broadcast",
-                     json_sprintf("%016" PRIx64, live->broadcast.id), "started_ms",
-                     (json_int_t)live->since_ms, "viewers", (json_int_t)viewers, "rerun",
-                     lifecycle_is_rerun(&live->broadcast));
+    return JSON_OBJECT(JSON_TAKE("broadcast", json_sprintf("%016" PRIx64, live->broadcast.id)),
+                       JSON_INT("started_ms", live->since_ms), JSON_INT("viewers", viewers),
+                       JSON_FLAG("rerun", lifecycle_is_rerun(&live->broadcast)));
 }
 
 static void add_verdict(struct api_request *req, struct choosing *c, const char *channel)
@@ -56,10 +56,12 @@ static void add_verdict(struct api_request *req, struct choosing *c, const char 
     json_t *live = shows_live ? live_json(req->node, channel) : NULL;
     json_t *signal =
         c->options.with_signals ? signal_json(req->api, channel, user, shows_live) : NULL;
-    json_t *verdict = json_pack("{s:s, s:b, s:b, s:b, s:o*, s:o*}", "channel", channel, "listed",
-                                watch_lists_channel(req->node, channel, user), "member",
-                                watch_is_member(req->node, channel, user), "shows_live", shows_live,
-                                "live", live, "signal", signal);
+    json_t *verdict =
+        JSON_OBJECT(JSON_TEXT("channel", channel),
+                    JSON_FLAG("listed", watch_lists_channel(req->node, channel, user)),
+                    JSON_FLAG("member", watch_is_member(req->node, channel, user)),
+                    JSON_FLAG("shows_live", shows_live), JSON_TAKE_IF_ANY("live", live),
+                    JSON_TAKE_IF_ANY("signal", signal));
     if (json_array_append_new(c->verdicts, verdict) != 0) {
         (void)api_check(req, WEIR_ENOMEM, "channels");
     }
@@ -68,7 +70,7 @@ static void add_verdict(struct api_request *req, struct choosing *c, const char 
 static void judge_at_home(struct api_request *req)
 {
     const json_t *names = json_object_get(req->body, "channels");
-    api_prepare(req, 200, json_pack("{s:[]}", "verdicts"));
+    api_prepare(req, 200, JSON_OBJECT(JSON_TAKE("verdicts", json_array())));
     struct choosing c = {.options.with_signals = has_flag(req->body, "with_signals"),
                          .options.only_live = has_flag(req->body, "only_live"),
                          .verdicts = json_object_get(req->prepared, "verdicts")};
@@ -191,9 +193,9 @@ static bool ask_other_homes(struct api_request *req, const struct choosing *c)
     if (json_array_size(c->elsewhere) == 0) {
         return true;
     }
-    req->body =
-        api_own_json(req, json_pack("{s:O, s:b, s:b}", "channels", c->elsewhere, "with_signals",
-                                    c->options.with_signals, "only_live", c->options.only_live));
+    req->body = api_own_json(req, JSON_OBJECT(JSON_SHARE("channels", c->elsewhere),
+                                              JSON_FLAG("with_signals", c->options.with_signals),
+                                              JSON_FLAG("only_live", c->options.only_live)));
     if (!api_check(req, req->body != NULL ? 0 : WEIR_ENOMEM, "channels")) {
         return false;
     }

@@ -6,6 +6,7 @@
 #include "nodes/api/homes.h"
 #include "nodes/api/notify/notifier.h"
 #include "nodes/api/personal/choice.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/services/directory/directory.h"
 #include "nodes/services/directory/live_set.h"
 #include "nodes/site/audience/right.h"
@@ -23,8 +24,9 @@ static json_t *news_json(struct api_request *req, const char *channel, json_t *f
 {
     struct notify_channel about;
     notifier_channel(req->api, channel, &about);
-    json_t *json = json_pack("{s:s, s:s, s:s, s:s}", "channel", channel, "display_name",
-                             about.display_name, "title", about.title, "category", about.category);
+    json_t *json =
+        JSON_OBJECT(JSON_TEXT("channel", channel), JSON_TEXT("display_name", about.display_name),
+                    JSON_TEXT("title", about.title), JSON_TEXT("category", about.category));
     if (json_object_update_new(json, fields) != 0) {
         json_decref(json);
         return NULL;
@@ -35,8 +37,8 @@ static json_t *news_json(struct api_request *req, const char *channel, json_t *f
 
 static json_t *listed_fields(const struct live_channel *live)
 {
-    return json_pack("{s:o, s:I}", "broadcast", json_sprintf("%016" PRIx64, live->broadcast),
-                     "started_ms", (json_int_t)live->started_ms);
+    return JSON_OBJECT(JSON_TAKE("broadcast", json_sprintf("%016" PRIx64, live->broadcast)),
+                       JSON_INT("started_ms", live->started_ms));
 }
 
 /* No public list has this stream, so it gets all that a card and the filters need. */
@@ -48,8 +50,8 @@ static json_t *unlisted_fields(struct views *views, const struct chosen_channel 
     for (uint32_t i = 0; i < ch.n_tags; i++) {
         (void)api_add_name(tags, ch.tags[i]);
     }
-    json_t *json = json_pack("{s:b, s:s, s:s, s:o}", "unlisted", true, "owner", ch.owner,
-                             "language", ch.language, "tags", tags);
+    json_t *json = JSON_OBJECT(JSON_FLAG("unlisted", true), JSON_TEXT("owner", ch.owner),
+                               JSON_TEXT("language", ch.language), JSON_TAKE("tags", tags));
     if (json_object_update(json, chosen->live) != 0) {
         json_decref(json);
         return NULL;
@@ -149,18 +151,21 @@ static int add_channel(struct api_request *req, const struct chosen_channel *ch,
 static void reply_news(struct api_request *req, const struct choice *choice)
 {
     struct news_lists lists = {.news = json_array(), .signals = api_own_json(req, json_array())};
-    lists.others = is_asked_for(req, "others") ? json_array() : NULL;
-    lists.follows = is_asked_for(req, "follows") ? json_array() : NULL;
+    const bool has_others = is_asked_for(req, "others");
+    const bool has_follows = is_asked_for(req, "follows");
+    lists.others = has_others ? json_array() : NULL;
+    lists.follows = has_follows ? json_array() : NULL;
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < choice->n; i++) {
         rc = add_channel(req, &choice->channels[i], &lists);
     }
     json_t *signals = json_array_size(lists.signals) > 0 ? lists.signals : NULL;
-    json_t *incomplete = req->is_incomplete ? json_true() : NULL;
     api_reply_query(req, rc, "news",
-                    json_pack("{s:o, s:o*, s:o*, s:O*, s:o*}", "news", lists.news, "others",
-                              lists.others, "follows", lists.follows, "signals", signals,
-                              "incomplete", incomplete));
+                    JSON_OBJECT(JSON_TAKE("news", lists.news),
+                                JSON_WHEN(has_others, JSON_TAKE("others", lists.others)),
+                                JSON_WHEN(has_follows, JSON_TAKE("follows", lists.follows)),
+                                JSON_SHARE_IF_ANY("signals", signals),
+                                JSON_WHEN(req->is_incomplete, JSON_FLAG("incomplete", true))));
 }
 
 /* A page asks for the follows when it loads, and when it then keeps the news current by itself. */

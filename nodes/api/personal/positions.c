@@ -6,6 +6,7 @@
 
 #include "nodes/api/homes.h"
 #include "nodes/api/limits.h"
+#include "nodes/runtime/json/build.h"
 
 #define DURATION_MS_MAX INT32_MAX
 
@@ -28,7 +29,7 @@ static void choice_at_home(struct api_request *req)
     }
     bool is_enabled = has_history(req);
     if (!req->answered) {
-        api_prepare(req, 200, json_pack("{s:b}", "enabled", is_enabled));
+        api_prepare(req, 200, JSON_OBJECT(JSON_FLAG("enabled", is_enabled)));
     }
 }
 
@@ -38,16 +39,17 @@ const struct api_home_step home_history = {.name = "history", .run = choice_at_h
 
 static json_t *list_json(const struct api_request *req, json_t *list, bool is_enabled)
 {
-    return json_pack("{s:O, s:b, s:I}", "positions", list, "enabled", is_enabled, "keep_days",
-                     (json_int_t)req->node->config->accounts_watch_history_days);
+    return JSON_OBJECT(JSON_SHARE("positions", list), JSON_FLAG("enabled", is_enabled),
+                       JSON_INT("keep_days", req->node->config->accounts_watch_history_days));
 }
 
 static int add_position(void *list, uint64_t broadcast, const Weir__StoredPosition *p)
 {
-    json_t *json = json_pack("{s:s, s:o, s:I, s:I, s:I}", "channel", p->channel, "broadcast",
-                             json_sprintf("%016" PRIx64, broadcast), "position_ms",
-                             (json_int_t)p->position_ms, "duration_ms", (json_int_t)p->duration_ms,
-                             "watched_ms", (json_int_t)p->watched_ms);
+    json_t *json =
+        JSON_OBJECT(JSON_TEXT("channel", p->channel),
+                    JSON_TAKE("broadcast", json_sprintf("%016" PRIx64, broadcast)),
+                    JSON_INT("position_ms", p->position_ms),
+                    JSON_INT("duration_ms", p->duration_ms), JSON_INT("watched_ms", p->watched_ms));
     return json_array_append_new(list, json) == 0 ? 0 : WEIR_ENOMEM;
 }
 
@@ -109,7 +111,8 @@ static Weir__PositionSet position_of(struct api_request *req)
 
 static void reply_position(struct api_request *req, bool is_stored)
 {
-    api_reply(req, 200, json_pack("{s:s, s:b}", "broadcast", req->id, "stored", is_stored));
+    api_reply(req, 200,
+              JSON_OBJECT(JSON_TEXT("broadcast", req->id), JSON_FLAG("stored", is_stored)));
 }
 
 /* A refused record would stay in the log, so none is written without a history. */
@@ -149,7 +152,7 @@ static void delete_position(struct api_request *req)
     m.broadcast_id = node_id_parse(req->id);
     if (may_change_position(req) &&
         api_submit(req, "position", VIEW_LIFECYCLE, req->user.name, &m.base, 0)) {
-        api_reply(req, 200, json_pack("{s:s}", "broadcast", req->id));
+        api_reply(req, 200, JSON_OBJECT(JSON_TEXT("broadcast", req->id)));
     }
 }
 
@@ -158,7 +161,7 @@ static void delete_positions(struct api_request *req)
     const Weir__PositionsClear m = WEIR__POSITIONS_CLEAR__INIT;
     if (may_change(req, HISTORY_RULES) &&
         api_submit(req, "history", VIEW_LIFECYCLE, req->user.name, &m.base, 0)) {
-        api_reply(req, 200, json_pack("{s:b}", "cleared", true));
+        api_reply(req, 200, JSON_OBJECT(JSON_FLAG("cleared", true)));
     }
 }
 
@@ -168,7 +171,7 @@ static void put_history(struct api_request *req)
     m.enabled = api_flag(req, "enabled", false);
     if (!req->answered && may_change(req, HISTORY_RULES) &&
         api_submit(req, "history", VIEW_LIFECYCLE, req->user.name, &m.base, 0)) {
-        api_reply(req, 200, json_pack("{s:b}", "enabled", m.enabled));
+        api_reply(req, 200, JSON_OBJECT(JSON_FLAG("enabled", m.enabled)));
     }
 }
 

@@ -6,6 +6,7 @@
 
 #include "base/crc32c.h"
 #include "base/text/strbuf.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/site/audience/right.h"
 #include "views/ledger/ledger.h"
 #include "views/text.h"
@@ -194,9 +195,10 @@ json_t *signal_json(const struct api *api, const char *channel, const char *user
         text_copy(facts.user, sizeof(facts.user), user);
     }
     seal_sign(&api->seal, PURPOSE, signed_text(facts, shows_live, text), code);
-    return json_pack("{s:s, s:o, s:s}", "channel", channel, "key",
-                     is_personal ? json_sprintf("%s.%s", code, user) : json_string(code), "state",
-                     state_of(api->node->views, channel, shows_live));
+    return JSON_OBJECT(
+        JSON_TEXT("channel", channel),
+        JSON_TAKE("key", is_personal ? json_sprintf("%s.%s", code, user) : json_string(code)),
+        JSON_TEXT("state", state_of(api->node->views, channel, shows_live)));
 }
 
 static const char *state_for_key(const struct api *api, const char *channel, const char *key)

@@ -3,6 +3,7 @@
 
 #include "nodes/api/groups/groups.h"
 #include "nodes/api/limits.h"
+#include "nodes/runtime/json/build.h"
 #include "views/ties/ties.h"
 
 #define ANSWER(name) WEIR__TIE_ANSWER__ANSWER__##name
@@ -11,17 +12,18 @@
 
 static int add_named(void *list, const struct tie_answer *answer)
 {
-    json_t *json = json_pack("{s:s, s:s, s:I}", "name", answer->name, "answer",
-                             tie_names[answer->tie], "since_ms", (json_int_t)answer->since_ms);
+    json_t *json =
+        JSON_OBJECT(JSON_TEXT("name", answer->name), JSON_TEXT("answer", tie_names[answer->tie]),
+                    JSON_INT("since_ms", answer->since_ms));
     return json_array_append_new(list, json) == 0 ? 0 : WEIR_ENOMEM;
 }
 
 /* Without the group's name, through which its owner could still reach a user who has left. */
 static int add_group(void *list, const struct tie_answer *answer)
 {
-    json_t *json =
-        json_pack("{s:o, s:s, s:s, s:I}", "id", group_id_json(answer->group), "owner", answer->name,
-                  "answer", tie_names[answer->tie], "since_ms", (json_int_t)answer->since_ms);
+    json_t *json = JSON_OBJECT(
+        JSON_TAKE("id", group_id_json(answer->group)), JSON_TEXT("owner", answer->name),
+        JSON_TEXT("answer", tie_names[answer->tie]), JSON_INT("since_ms", answer->since_ms));
     return json_array_append_new(list, json) == 0 ? 0 : WEIR_ENOMEM;
 }
 
@@ -35,7 +37,8 @@ static void reply_ties(struct api_request *req)
     (void)api_check(req, ties_to_users(req->views, user, add_named, users), "ties");
     (void)api_check(req, ties_to_groups(req->views, user, add_group, groups), "ties");
     api_reply(req, 200,
-              json_pack("{s:o, s:o, s:o}", "channels", channels, "users", users, "groups", groups));
+              JSON_OBJECT(JSON_TAKE("channels", channels), JSON_TAKE("users", users),
+                          JSON_TAKE("groups", groups)));
 }
 
 static void get_ties(struct api_request *req)

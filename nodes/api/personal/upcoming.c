@@ -4,8 +4,10 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "net/json_text.h"
 #include "nodes/api/schedule/schedule.h"
 #include "nodes/api/slices.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/site/audience/right.h"
 #include "nodes/site/channel_look.h"
 #include "nodes/site/channel_owner.h"
@@ -152,7 +154,7 @@ static int note_channel(struct scan *scan, const char *name, int64_t start_ms)
     const struct fair_claim claim = fair_claim_of(owner.name, 0, start_ms);
     return fair_list_add_json(
         &scan->places, &claim, scan->channels,
-        json_pack("{s:s, s:I}", "channel", name, "start_ms", (json_int_t)start_ms));
+        JSON_OBJECT(JSON_TEXT("channel", name), JSON_INT("start_ms", start_ms)));
 }
 
 static int scan_event(void *data, const Weir__PrivateRecord *record)
@@ -183,7 +185,7 @@ static uint64_t steady_ms(const struct api_request *req)
 static void keep_result(struct api_request *req, const struct scan *scan)
 {
     struct memo *memo = &req->api->upcoming;
-    char *text = json_dumps(scan->channels, JSON_COMPACT);
+    char *text = json_to_text(scan->channels, JSON_COMPACT);
     if (text != NULL) {
         memo_put(memo, CHANNELS_KEY, text, steady_ms(req), UINT32_MAX);
         memo_put(memo, FRESH_KEY, "", steady_ms(req), scan->n_events * KEPT_MS_PER_EVENT);
@@ -228,7 +230,7 @@ static void reply_events(struct api_request *req, const json_t *channels)
             upcoming_add(req, &listed, &list);
         }
     }
-    api_reply(req, 200, json_pack("{s:o}", "events", list.events));
+    api_reply(req, 200, JSON_OBJECT(JSON_TAKE("events", list.events)));
 }
 
 static void get_schedule(struct api_request *req)

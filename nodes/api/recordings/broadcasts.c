@@ -11,6 +11,7 @@
 #include "nodes/api/moderation/staff.h"
 #include "nodes/api/recordings/editing.h"
 #include "nodes/api/request.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/services/encoders/hold.h"
 #include "nodes/services/video/recording_json.h"
 #include "proto/calls/media.pb-c.h"
@@ -116,8 +117,8 @@ static void post_end(struct api_request *req)
         answer_not_live(req);
     } else if (encoder_hold_set(req)) {
         api_reply(req, 200,
-                  json_pack("{s:s, s:s, s:o*}", "channel", req->name, "broadcast", req->id, "hold",
-                            holds ? NULL : json_false()));
+                  JSON_OBJECT(JSON_TEXT("channel", req->name), JSON_TEXT("broadcast", req->id),
+                              JSON_WHEN(!holds, JSON_TAKE("hold", json_false()))));
     }
 }
 
@@ -157,8 +158,8 @@ static void post_disconnect(struct api_request *req)
         return;
     }
     api_reply(req, 200,
-              json_pack("{s:s, s:i, s:i}", "channel", req->name, "encoders", (int)d.n_encoders,
-                        "unreached_nodes", (int)d.n_unreached));
+              JSON_OBJECT(JSON_TEXT("channel", req->name), JSON_INT("encoders", d.n_encoders),
+                          JSON_INT("unreached_nodes", d.n_unreached)));
 }
 
 static bool submit_deletion(struct api_request *req, uint64_t id, bool keeps_reruns)
@@ -186,8 +187,8 @@ static void delete_broadcast(struct api_request *req)
     } else if (keeps_reruns && recording_in_trash(&r)) {
         api_error(req, 409, "in_trash", "%s: " IN_TRASH_MESSAGE, req->id);
     }
-    json_t *response = json_pack("{s:s, s:s, s:o}", "channel", req->name, "deleted", req->id,
-                                 "purge", recording_purge_json(req->name, id));
+    json_t *response = JSON_OBJECT(JSON_TEXT("channel", req->name), JSON_TEXT("deleted", req->id),
+                                   JSON_TAKE("purge", recording_purge_json(req->name, id)));
     if (keeps_reruns) {
         (void)json_object_set_new(response, "kept_reruns", json_true());
     } else {

@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "nodes/api/lock.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/site/budget/storage.h"
 #include "views/limits/reservations.h"
 
@@ -207,13 +208,14 @@ static void reply_report(struct api_request *req, const struct storage_report *r
     const json_int_t counted = r->account.stored + r->account.announced + r->logged;
     json_t *budget =
         r->account_max < STORAGE_UNLIMITED ? json_integer(r->account_max) : json_null();
-    api_reply(req, 200,
-              json_pack("{s:s, s:I, s:I, s:I, s:I, s:o, s:b, s:I, s:I, s:I}", "user",
-                        req->user.name, "bytes", stored + uploads + r->logged, "stored_bytes",
-                        stored, "upload_bytes", uploads, "log_bytes", (json_int_t)r->logged,
-                        "budget_bytes", budget, "incomplete", r->is_incomplete, "cache_bytes",
-                        (json_int_t)r->account.cached, "original_bytes",
-                        (json_int_t)r->account.originals, "counted_bytes", counted));
+    api_reply(
+        req, 200,
+        JSON_OBJECT(
+            JSON_TEXT("user", req->user.name), JSON_INT("bytes", stored + uploads + r->logged),
+            JSON_INT("stored_bytes", stored), JSON_INT("upload_bytes", uploads),
+            JSON_INT("log_bytes", r->logged), JSON_TAKE("budget_bytes", budget),
+            JSON_FLAG("incomplete", r->is_incomplete), JSON_INT("cache_bytes", r->account.cached),
+            JSON_INT("original_bytes", r->account.originals), JSON_INT("counted_bytes", counted)));
 }
 
 void budget_reply_use(struct api_request *req)

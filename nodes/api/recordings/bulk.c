@@ -5,6 +5,7 @@
 
 #include "nodes/api/limits.h"
 #include "nodes/api/recordings/editing.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/services/video/recording_json.h"
 
 /* Records that arrive together are folded together, while live video waits. */
@@ -138,10 +139,11 @@ void bulk_reply(struct api_request *req, const struct bulk *bulk)
             continue;
         }
         const struct failure f = failure_of(result);
-        rc = json_array_append_new(failed, json_pack("{s:o, s:s, s:s}", "broadcast", id, "error",
-                                                     f.code, "message", f.message));
+        rc = json_array_append_new(failed, JSON_OBJECT(JSON_TAKE("broadcast", id),
+                                                       JSON_TEXT("error", f.code),
+                                                       JSON_TEXT("message", f.message)));
     }
-    json_t *answer = json_pack("{s:o, s:o}", "done", done, "failed", failed);
+    json_t *answer = JSON_OBJECT(JSON_TAKE("done", done), JSON_TAKE("failed", failed));
     (void)recording_add_untraced(answer, req->views, req->name, first_removed_offset(bulk));
     api_reply_query(req, rc == 0 ? 0 : WEIR_ENOMEM, "result", answer);
 }

@@ -5,6 +5,7 @@
 #include "nodes/api/limits.h"
 #include "nodes/api/recordings/chapter_line.h"
 #include "nodes/api/recordings/details.h"
+#include "nodes/runtime/json/build.h"
 #include "views/text.h"
 
 struct chapter_list {
@@ -96,7 +97,7 @@ static void put_chapters(struct api_request *req)
     m->chapters = list->sorted;
     m->n_chapters = list->n;
     if (details_submit(req, m)) {
-        api_reply(req, 200, json_pack("{s:s}", "broadcast", req->id));
+        api_reply(req, 200, JSON_OBJECT(JSON_TEXT("broadcast", req->id)));
     }
 }
 
@@ -113,7 +114,7 @@ static void delete_chapter(struct api_request *req)
         api_error(req, 404, "not_found", "no chapter of %s starts at that position", req->id);
         return;
     }
-    api_reply(req, 200, json_pack("{s:s}", "broadcast", req->id));
+    api_reply(req, 200, JSON_OBJECT(JSON_TEXT("broadcast", req->id)));
 }
 
 const struct endpoint api_recording_chapters[] = {

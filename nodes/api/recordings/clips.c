@@ -8,6 +8,7 @@
 #include "nodes/api/homes.h"
 #include "nodes/api/moderation/staff.h"
 #include "nodes/api/recordings/editing.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/services/journal/published.h"
 #include "nodes/site/budget/storage.h"
 #include "nodes/site/channel_owner.h"
@@ -147,7 +148,7 @@ static void delete_clip(struct api_request *req)
     staff_start_record(req, "remove_clip", clip.by, req->name, req->id);
     if (submit_deletion(req, clip.id)) {
         api_reply(req, 200,
-                  json_pack("{s:o}", "purge", recording_purge_json(req->name, clip.broadcast)));
+                  JSON_OBJECT(JSON_TAKE("purge", recording_purge_json(req->name, clip.broadcast))));
     }
 }
 

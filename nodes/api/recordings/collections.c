@@ -8,6 +8,7 @@
 #include "nodes/api/recordings/budget.h"
 #include "nodes/api/recordings/bulk.h"
 #include "nodes/api/recordings/details.h"
+#include "nodes/runtime/json/build.h"
 
 static_assert(BULK_MAX <= COLLECTION_CHANGE_MAX, "one record takes all videos of a request");
 
@@ -26,8 +27,8 @@ static bool require_collections(struct api_request *req)
 static int take_texts(void *data, uint64_t id, const Weir__Collection *c)
 {
     json_t **texts = data;
-    *texts = json_pack("{s:o, s:s, s:s}", "collection", json_sprintf("%016" PRIx64, id), "title",
-                       c->title, "description", c->description);
+    *texts = JSON_OBJECT(JSON_TAKE("collection", json_sprintf("%016" PRIx64, id)),
+                         JSON_TEXT("title", c->title), JSON_TEXT("description", c->description));
     return 0;
 }
 
@@ -74,7 +75,7 @@ static void delete_collection(struct api_request *req)
     m.id = node_id_parse(req->id);
     if (require_collections(req) &&
         api_submit(req, "collection", VIEW_LIFECYCLE, req->name, &m.base, 0)) {
-        api_reply(req, 200, json_pack("{s:s}", "deleted", req->id));
+        api_reply(req, 200, JSON_OBJECT(JSON_TEXT("deleted", req->id)));
     }
 }
 

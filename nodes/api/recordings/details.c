@@ -7,6 +7,7 @@
 
 #include "nodes/api/limits.h"
 #include "nodes/api/recordings/budget.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/services/video/broadcast_json.h"
 #include "nodes/services/video/recording_json.h"
 #include "nodes/services/video/thumbnail.h"
@@ -21,12 +22,12 @@ json_t *details_export_json(struct recording *r)
         return NULL;
     }
     const bool is_chosen = (d->has_frame || d->image != 0) && thumbnail_path(r, d, thumbnail);
-    return json_pack("{s:o*, s:o, s:s*, s:s*, s:o*}", "date_ms",
-                     d->date_ms != 0 ? json_integer(d->date_ms) : NULL, "chapters",
-                     recording_chapters_json(r), "description",
-                     d->description[0] != '\0' ? d->description : NULL, "thumbnail",
-                     is_chosen ? thumbnail : NULL, "video_views",
-                     n_views > 0 ? json_integer((json_int_t)n_views) : NULL);
+    return JSON_OBJECT(
+        JSON_WHEN(d->date_ms != 0, JSON_INT("date_ms", d->date_ms)),
+        JSON_TAKE("chapters", recording_chapters_json(r)),
+        JSON_TEXT_IF_ANY("description", d->description[0] != '\0' ? d->description : NULL),
+        JSON_TEXT_IF_ANY("thumbnail", is_chosen ? thumbnail : NULL),
+        JSON_WHEN(n_views > 0, JSON_INT("video_views", n_views)));
 }
 
 char *details_read_description(struct api_request *req)
@@ -125,7 +126,8 @@ static void put_title(struct api_request *req)
     const char *title = api_text(req, "title");
     if (details_require_ended(req) &&
         api_require_rules(req, VIEW_LIFECYCLE, req->name, VIEW_RULES_3) && store_title(req)) {
-        api_reply(req, 200, json_pack("{s:s, s:s}", "broadcast", req->id, "title", title));
+        api_reply(req, 200,
+                  JSON_OBJECT(JSON_TEXT("broadcast", req->id), JSON_TEXT("title", title)));
     }
 }
 

@@ -8,6 +8,8 @@
 #include <inttypes.h>
 #include <sys/param.h>
 
+#include "nodes/runtime/json/build.h"
+
 #define SEEMS_LIVE_MS 15000
 #define ROUNDING_MS   1000 /* clients may count in whole seconds */
 #define POLL_US       100000
@@ -140,9 +142,9 @@ static void reply_cuts(struct api_request *req, const struct cut_broadcasts *c)
     (void)recording_open(req->views, req->name, c->newest, &r);
     json_t *cuts = recording_cuts_json(&r);
     recording_close(&r);
-    json_t *response = json_pack("{s:s, s:o, s:o, s:o}", "channel", req->name, "broadcast",
-                                 json_sprintf("%016" PRIx64, c->newest), "cuts", cuts, "purge",
-                                 purge_json(req, c));
+    json_t *response = JSON_OBJECT(JSON_TEXT("channel", req->name),
+                                   JSON_TAKE("broadcast", json_sprintf("%016" PRIx64, c->newest)),
+                                   JSON_TAKE("cuts", cuts), JSON_TAKE("purge", purge_json(req, c)));
     api_reply(req, 200, recording_add_copies(response, req->views, req->name, &r.broadcast));
 }
 

@@ -4,6 +4,7 @@
 #include "nodes/api/homes.h"
 #include "nodes/api/recordings/budget.h"
 #include "nodes/api/recordings/editing.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/site/site_limits.h"
 #include "proto/calls/media.pb-c.h"
 #include "views/upload/upload.h"
@@ -61,15 +62,15 @@ static void get_storage(struct api_request *req)
     int rc = lifecycle_broadcasts_with_trash(req->views, req->name, add_usage, &u);
     api_reply_query(
         req, rc, "storage",
-        json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:b, s:o, s:I, s:I, s:I}", "bytes",
-                  u.bytes, "trash_bytes", u.trashed, "trash_keep_ms",
-                  (json_int_t)site_trash_ms(req->node), "bucket_bytes", u.moved, "clip_bytes",
-                  (json_int_t)l.clip_bytes, "retain_days", (json_int_t)l.retain_days, "retain_mib",
-                  (json_int_t)l.retain_mib, "quota_mib",
-                  (json_int_t)(l.quota_mib != 0 ? l.quota_mib : site.quota_mib),
-                  "cluster_retain_days", (json_int_t)site.retain_days, "clips", !l.no_clips,
-                  "exports", u.exports, "cache_bytes", u.cached, "original_bytes", u.originals,
-                  "counted_bytes", u.counted));
+        JSON_OBJECT(JSON_INT("bytes", u.bytes), JSON_INT("trash_bytes", u.trashed),
+                    JSON_INT("trash_keep_ms", site_trash_ms(req->node)),
+                    JSON_INT("bucket_bytes", u.moved), JSON_INT("clip_bytes", l.clip_bytes),
+                    JSON_INT("retain_days", l.retain_days), JSON_INT("retain_mib", l.retain_mib),
+                    JSON_INT("quota_mib", l.quota_mib != 0 ? l.quota_mib : site.quota_mib),
+                    JSON_INT("cluster_retain_days", site.retain_days),
+                    JSON_FLAG("clips", !l.no_clips), JSON_TAKE("exports", u.exports),
+                    JSON_INT("cache_bytes", u.cached), JSON_INT("original_bytes", u.originals),
+                    JSON_INT("counted_bytes", u.counted)));
 }
 
 static void put_limits(struct api_request *req)
@@ -106,8 +107,8 @@ static void reply_preview(struct api_request *req, const struct api_called *call
                   "the recordings can't be counted: a home is down, or runs an older version");
     } else {
         api_reply(req, 200,
-                  json_pack("{s:I, s:I}", "recordings", (json_int_t)reply->recordings, "bytes",
-                            (json_int_t)reply->bytes));
+                  JSON_OBJECT(JSON_INT("recordings", reply->recordings),
+                              JSON_INT("bytes", reply->bytes)));
     }
 }
 
@@ -172,16 +173,18 @@ static int add_purge(void *data, int64_t ms, const char *channel, uint64_t broad
         p->next_ms = ms < p->next_ms ? ms : p->next_ms;
         return 1;
     }
-    json_t *one = json_pack("{s:I, s:o}", "time_ms", (json_int_t)ms, "purge",
-                            recording_purge_json(channel, broadcast));
+    json_t *one = JSON_OBJECT(JSON_INT("time_ms", ms),
+                              JSON_TAKE("purge", recording_purge_json(channel, broadcast)));
     return json_array_append_new(p->list, one) == 0 ? 0 : WEIR_ENOMEM;
 }
 
 static void reply_purges(struct api_request *req, int rc, json_t *removals, int64_t next_ms)
 {
-    api_reply_query(req, rc, "purges",
-                    json_pack("{s:o, s:o}", "removals", removals, "next_ms",
-                              next_ms == INT64_MAX ? json_null() : json_integer(next_ms)));
+    api_reply_query(
+        req, rc, "purges",
+        JSON_OBJECT(
+            JSON_TAKE("removals", removals),
+            JSON_TAKE("next_ms", next_ms == INT64_MAX ? json_null() : json_integer(next_ms))));
 }
 
 /* No partition may be left out: the next request would begin behind its purges. */

@@ -11,6 +11,7 @@
 #include "nodes/api/moderation/staff.h"
 #include "nodes/api/recordings/bulk.h"
 #include "nodes/api/recordings/editing.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/site/site_limits.h"
 #include "views/accounts/draft.h"
 #include "views/recording/details.h"
@@ -32,13 +33,13 @@ json_t *editing_trashed_json(struct views *views, const char *channel,
     }
     recording_close(&r);
     const int64_t bytes = sizes.own + sizes.cached + original;
-    json_t *json =
-        json_pack("{s:s, s:o, s:s, s:I, s:I, s:I, s:I, s:I, s:s, s:b}", "channel", channel,
-                  "broadcast", json_sprintf("%016" PRIx64, b->id), "title", info.title,
-                  "started_ms", (json_int_t)b->started_ms, "duration_ms",
-                  (json_int_t)(b->duration_us / 1000), "bytes", (json_int_t)bytes, "deleted_ms",
-                  (json_int_t)b->trash.since_ms, "until_ms", (json_int_t)b->trash.until_ms, "by",
-                  b->trash.by_staff ? "" : b->trash.by, "by_staff", b->trash.by_staff);
+    json_t *json = JSON_OBJECT(
+        JSON_TEXT("channel", channel), JSON_TAKE("broadcast", json_sprintf("%016" PRIx64, b->id)),
+        JSON_TEXT("title", info.title), JSON_INT("started_ms", b->started_ms),
+        JSON_INT("duration_ms", b->duration_us / 1000), JSON_INT("bytes", bytes),
+        JSON_INT("deleted_ms", b->trash.since_ms), JSON_INT("until_ms", b->trash.until_ms),
+        JSON_TEXT("by", b->trash.by_staff ? "" : b->trash.by),
+        JSON_FLAG("by_staff", b->trash.by_staff));
     const int64_t date_ms = recording_date_ms(views, channel, b->id);
     if (date_ms != 0) {
         (void)json_object_set_new(json, "date_ms", json_integer(date_ms));
@@ -46,9 +47,9 @@ json_t *editing_trashed_json(struct views *views, const char *channel,
     struct account_audience a;
     if (accounts_broadcast_audience(views, channel, b->id, b->started_ms, &a) == 0 &&
         a.level != AUDIENCE_PUBLIC) {
-        (void)json_object_update_new(json, json_pack("{s:s, s:b}", "audience",
-                                                     audience_level_names[a.level], "draft",
-                                                     accounts_is_draft(views, channel, b->id, &a)));
+        (void)json_object_update_new(
+            json, JSON_OBJECT(JSON_TEXT("audience", audience_level_names[a.level]),
+                              JSON_FLAG("draft", accounts_is_draft(views, channel, b->id, &a))));
     }
     return json;
 }
@@ -155,7 +156,8 @@ static void post_restore(struct api_request *req)
         !staff_record(req, "restore_broadcast", "", req->name, req->id)) {
         return;
     }
-    api_reply(req, 200, json_pack("{s:s, s:s}", "channel", req->name, "restored", req->id));
+    api_reply(req, 200,
+              JSON_OBJECT(JSON_TEXT("channel", req->name), JSON_TEXT("restored", req->id)));
 }
 
 static void refuse_listed(struct api_request *req)
@@ -184,7 +186,8 @@ static void delete_trashed(struct api_request *req)
     if (req->verdict == VERDICT_FENCED) {
         refuse_listed(req);
     } else if (staff_record(req, "remove_broadcast", "", req->name, req->id)) {
-        api_reply(req, 200, json_pack("{s:s, s:s}", "channel", req->name, "deleted", req->id));
+        api_reply(req, 200,
+                  JSON_OBJECT(JSON_TEXT("channel", req->name), JSON_TEXT("deleted", req->id)));
     }
 }
 

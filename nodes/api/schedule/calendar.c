@@ -12,6 +12,7 @@
 #include "nodes/api/schedule/schedule.h"
 #include "nodes/api/site.h"
 #include "nodes/api/slices.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/site/audience/right.h"
 #include "nodes/site/secrets/pass.h"
 
@@ -289,10 +290,9 @@ static void reply_address(struct api_request *req)
         return;
     }
     site_url(req->node, site);
-    api_reply(
-        req, 200,
-        json_pack("{s:o}", "url",
-                  json_sprintf("%s/api/channels/%s/personal.ics?code=%s", site, req->name, code)));
+    api_reply(req, 200,
+              JSON_OBJECT(JSON_TAKE("url", json_sprintf("%s/api/channels/%s/personal.ics?code=%s",
+                                                        site, req->name, code))));
 }
 
 static int stop_if_hidden(void *anybody, const struct schedule_event *e)
@@ -326,7 +326,7 @@ static void get_address(struct api_request *req)
     const bool is_logged_in = has_session(req, &holder);
     if (!watch_is_protected(req->views, req->name) &&
         (!is_logged_in || holder.is_limited || !hides_events(req))) {
-        api_reply(req, 200, json_pack("{s:n}", "url"));
+        api_reply(req, 200, JSON_OBJECT(JSON_NONE("url")));
         return;
     }
     if (!is_logged_in) {

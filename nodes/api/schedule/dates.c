@@ -1,25 +1,22 @@
 /* The dates of an event, with those that are cancelled. */
 #include "nodes/api/schedule/schedule.h"
+#include "nodes/runtime/json/build.h"
 
 #define DATES_MAX     100
 #define DATES_DEFAULT 10
 #define NOTICE_DAYS   14 /* behind the next date */
 #define NOTICES_MAX   16
 
-static json_t *flag_json(bool is_set)
-{
-    return is_set ? json_true() : NULL;
-}
-
 static json_t *date_json(const struct schedule_event *e, const struct event_date *date)
 {
     char day[EVENT_DATE_SIZE];
     const struct holiday *holiday =
         date->is_cancelled ? holidays_find(&e->holidays, date->day) : NULL;
-    return json_pack("{s:s, s:I, s:I, s:o*, s:o*, s:s*}", "date", event_day_format(date->day, day),
-                     "start_ms", (json_int_t)date->start_ms, "end_ms", (json_int_t)date->end_ms,
-                     "cancelled", flag_json(date->is_cancelled), "moved", flag_json(date->is_moved),
-                     "holiday", holiday != NULL ? holiday->name : NULL);
+    return JSON_OBJECT(JSON_TEXT("date", event_day_format(date->day, day)),
+                       JSON_INT("start_ms", date->start_ms), JSON_INT("end_ms", date->end_ms),
+                       JSON_WHEN(date->is_cancelled, JSON_FLAG("cancelled", true)),
+                       JSON_WHEN(date->is_moved, JSON_FLAG("moved", true)),
+                       JSON_TEXT_IF_ANY("holiday", holiday != NULL ? holiday->name : NULL));
 }
 
 /* No earlier date is still to end. */
@@ -83,9 +80,10 @@ static void get_dates(struct api_request *req)
         has_more = event_date_from(&e, zone, date.day + 1, &date) &&
                    date.day < zone_date_s(ZONE_LAST_YEAR + 1, 1, 1) / ZONE_DAY_S;
     }
-    api_reply(req, 200,
-              json_pack("{s:o, s:s?}", "dates", dates, "next",
-                        has_more ? event_day_format(date.day, next) : NULL));
+    api_reply(
+        req, 200,
+        JSON_OBJECT(JSON_TAKE("dates", dates),
+                    JSON_TEXT_OR_NULL("next", has_more ? event_day_format(date.day, next) : NULL)));
 }
 
 const struct endpoint api_event_dates[] = {

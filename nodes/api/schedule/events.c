@@ -7,6 +7,7 @@
 #include "nodes/api/limits.h"
 #include "nodes/api/schedule/audience.h"
 #include "nodes/api/schedule/schedule.h"
+#include "nodes/runtime/json/build.h"
 #include "proto/messages.h"
 #include "views/text.h"
 
@@ -56,14 +57,14 @@ static json_t *exceptions_json(const struct schedule_event *e)
 static json_t *stored_json(const struct schedule_event *e, bool is_for_team)
 {
     char until[EVENT_DATE_SIZE];
-    json_t *json =
-        json_pack("{s:o, s:s, s:s, s:s, s:s, s:s, s:i, s:b, s:o, s:s*, s:o*, s:o*}", "id",
-                  id_json(e->id), "channel", e->channel, "title", e->title, "description",
-                  e->description, "start", e->start, "zone", e->zone, "minutes", (int)e->minutes,
-                  "weekly", e->weekly, "exceptions", exceptions_json(e), "until",
-                  e->until_day != 0 ? event_day_format(e->until_day, until) : NULL,
-                  "ignores_holidays", e->ignores_holidays ? json_true() : NULL, "names_stream",
-                  e->keeps_stream_title ? json_false() : NULL);
+    json_t *json = JSON_OBJECT(
+        JSON_TAKE("id", id_json(e->id)), JSON_TEXT("channel", e->channel),
+        JSON_TEXT("title", e->title), JSON_TEXT("description", e->description),
+        JSON_TEXT("start", e->start), JSON_TEXT("zone", e->zone), JSON_INT("minutes", e->minutes),
+        JSON_FLAG("weekly", e->weekly), JSON_TAKE("exceptions", exceptions_json(e)),
+        JSON_TEXT_IF_ANY("until", e->until_day != 0 ? event_day_format(e->until_day, until) : NULL),
+        JSON_WHEN(e->ignores_holidays, JSON_FLAG("ignores_holidays", true)),
+        JSON_WHEN(e->keeps_stream_title, JSON_TAKE("names_stream", json_false())));
     if (e->n_recordings > 0 && json_object_update_new(json, rerun_json(e, is_for_team)) != 0) {
         json_decref(json);
         return NULL;
@@ -144,9 +145,10 @@ static void get_schedule(struct api_request *req)
     schedule_reader_open(req, &l.reader);
     int rc = events_each(req->views, req->name, insert_by_start, &l);
     api_reply_query(req, rc, "schedule",
-                    json_pack("{s:o, s:o, s:I, s:o*}", "events", l.list, "holidays",
-                              holidays_export(req), "now_ms", (json_int_t)api_now_ms(req),
-                              "is_partial", l.reader.is_partial ? json_true() : NULL));
+                    JSON_OBJECT(JSON_TAKE("events", l.list),
+                                JSON_TAKE("holidays", holidays_export(req)),
+                                JSON_INT("now_ms", api_now_ms(req)),
+                                JSON_WHEN(l.reader.is_partial, JSON_FLAG("is_partial", true))));
 }
 
 static void get_event(struct api_request *req)
@@ -427,7 +429,7 @@ static void delete_event(struct api_request *req)
     api_start_limit_release(req, LIMIT_EVENTS, req->name, req->id);
     (void)start_erase_event(req, &e);
     if (api_await(req, "records")) {
-        api_reply(req, 200, json_pack("{s:s, s:b}", "id", req->id, "deleted", 1));
+        api_reply(req, 200, JSON_OBJECT(JSON_TEXT("id", req->id), JSON_FLAG("deleted", true)));
     }
 }
 

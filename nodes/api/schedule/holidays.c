@@ -4,6 +4,7 @@
 
 #include "nodes/api/limits.h"
 #include "nodes/api/schedule/schedule.h"
+#include "nodes/runtime/json/build.h"
 
 static json_t *holidays_json(const struct holidays *holidays)
 {
@@ -12,8 +13,9 @@ static json_t *holidays_json(const struct holidays *holidays)
         const struct holiday *h = &holidays->at[i];
         char first[EVENT_DATE_SIZE];
         char last[EVENT_DATE_SIZE];
-        json_t *json = json_pack("{s:s, s:s, s:s}", "first", event_day_format(h->days.first, first),
-                                 "last", event_day_format(h->days.last, last), "name", h->name);
+        json_t *json = JSON_OBJECT(JSON_TEXT("first", event_day_format(h->days.first, first)),
+                                   JSON_TEXT("last", event_day_format(h->days.last, last)),
+                                   JSON_TEXT("name", h->name));
         (void)json_array_append_new(list, json);
     }
     return list;
@@ -82,7 +84,7 @@ static void put_holidays(struct api_request *req)
     m.changed_ms = api_now_ms(req);
     m.changes = holidays.changes + 1;
     if (api_submit(req, "holidays", VIEW_PRIVATE, req->name, &m.base, 0)) {
-        api_reply(req, 200, json_pack("{s:o}", "holidays", holidays_json(&holidays)));
+        api_reply(req, 200, JSON_OBJECT(JSON_TAKE("holidays", holidays_json(&holidays))));
     }
 }
 

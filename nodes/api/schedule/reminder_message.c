@@ -12,6 +12,7 @@
 #include "nodes/api/notify/user.h"
 #include "nodes/api/schedule/reminders.h"
 #include "nodes/api/site.h"
+#include "nodes/runtime/json/build.h"
 
 #define DATE_PATH_SIZE (EVENT_PATH_SIZE + sizeof("?date=") + EVENT_DATE_SIZE)
 
@@ -56,8 +57,8 @@ static struct transfer *make_push(struct api *api, const struct reminder_plan *p
     char path[DATE_PATH_SIZE], topic[SEAL_CODE_SIZE];
     date_path(api, plan, path);
     message_id(api, plan, user, topic);
-    json_t *members = json_pack("{s:s, s:I, s:s}", "title", e->title, "starts_ms",
-                                (json_int_t)plan->start_ms, "url", path);
+    json_t *members = JSON_OBJECT(JSON_TEXT("title", e->title),
+                                  JSON_INT("starts_ms", plan->start_ms), JSON_TEXT("url", path));
     char *text = notifier_push_text(api, e->channel, members);
     if (text == NULL) {
         return NULL;

@@ -5,15 +5,16 @@
 #include "nodes/api/notify/user.h"
 #include "nodes/api/schedule/reminders.h"
 #include "nodes/api/schedule/schedule.h"
+#include "nodes/runtime/json/build.h"
 
 #define REMINDERS_MAX 100 /* of a user */
 
 static int list_reminder(void *list, const Weir__PrivateRecord *record)
 {
     char user[NAME_LEN_MAX + 1];
-    json_t *json = json_pack("{s:s, s:s, s:I}", "id", notify_split(record->name, user), "channel",
-                             record->reminder->channel, "created_ms",
-                             (json_int_t)record->reminder->created_ms);
+    json_t *json = JSON_OBJECT(JSON_TEXT("id", notify_split(record->name, user)),
+                               JSON_TEXT("channel", record->reminder->channel),
+                               JSON_INT("created_ms", record->reminder->created_ms));
     return json_array_append_new(list, json) == 0 ? 0 : WEIR_ENOMEM;
 }
 
@@ -40,13 +41,14 @@ static void get_reminders(struct api_request *req)
 {
     if (api_find_self(req)) {
         json_t *list = reminders_of(req, req->user.name);
-        api_reply(req, 200, with_ways(req, json_pack("{s:o}", "reminders", list)));
+        api_reply(req, 200, with_ways(req, JSON_OBJECT(JSON_TAKE("reminders", list))));
     }
 }
 
 static void prepare_answer(struct api_request *req, bool is_on)
 {
-    api_prepare(req, 200, with_ways(req, json_pack("{s:s, s:b}", "id", req->id, "remind", is_on)));
+    api_prepare(req, 200,
+                with_ways(req, JSON_OBJECT(JSON_TEXT("id", req->id), JSON_FLAG("remind", is_on))));
 }
 
 static void store(struct api_request *req)

@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "nodes/api/schedule/schedule.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/site/schedule/programme.h"
 
 #define MINUTE_US 60000000
@@ -12,7 +13,7 @@
 json_t *rerun_json(const struct schedule_event *event, bool is_for_team)
 {
     if (!is_for_team) {
-        return json_pack("{s:b}", "rerun", true);
+        return JSON_OBJECT(JSON_FLAG("rerun", true));
     }
     json_t *ids = json_array();
     for (unsigned i = 0; i < event->n_recordings; i++) {
@@ -21,8 +22,8 @@ json_t *rerun_json(const struct schedule_event *event, bool is_for_team)
             return NULL;
         }
     }
-    return json_pack("{s:b, s:o, s:b, s:b}", "rerun", true, "recordings", ids, "loop", event->loops,
-                     "record", event->is_recorded);
+    return JSON_OBJECT(JSON_FLAG("rerun", true), JSON_TAKE("recordings", ids),
+                       JSON_FLAG("loop", event->loops), JSON_FLAG("record", event->is_recorded));
 }
 
 static bool has_recording(const struct schedule_event *e, uint64_t id)

@@ -18,14 +18,17 @@ static json_int_t number_at(sqlite3_stmt *row, int column)
 
 static json_t *channel_json(sqlite3_stmt *row)
 {
-    return json_pack("{s:s, s:s, s:s, s:s, s:b}", "name", search_text_at(row, 0), "display_name",
-                     search_text_at(row, 1), "title", search_text_at(row, 2), "category",
-                     search_text_at(row, 3), "live", sqlite3_column_int(row, 4));
+    return JSON_OBJECT(JSON_TEXT("name", search_text_at(row, 0)),
+                       JSON_TEXT("display_name", search_text_at(row, 1)),
+                       JSON_TEXT("title", search_text_at(row, 2)),
+                       JSON_TEXT("category", search_text_at(row, 3)),
+                       JSON_FLAG("live", sqlite3_column_int(row, 4)));
 }
 
 static json_t *category_json(sqlite3_stmt *row)
 {
-    return json_pack("{s:s, s:I}", "name", search_text_at(row, 0), "channels", number_at(row, 1));
+    return JSON_OBJECT(JSON_TEXT("name", search_text_at(row, 0)),
+                       JSON_INT("channels", number_at(row, 1)));
 }
 
 static json_t *video_json(sqlite3_stmt *row)
@@ -38,11 +41,11 @@ static json_t *video_json(sqlite3_stmt *row)
     if (number_at(row, 7) != 0) {
         thumbnail = json_sprintf("/hls/%s/%s/thumb.jpg%s", channel, id, search_text_at(row, 9));
     }
-    json_t *video =
-        json_pack("{s:s, s:s, s:s, s:s, s:s, s:I, s:I, s:o}", "channel", channel, "display_name",
-                  search_text_at(row, 1), "broadcast", id, "title", search_text_at(row, 3),
-                  "category", search_text_at(row, 4), "started_ms", number_at(row, 5),
-                  "duration_ms", number_at(row, 6), "thumbnail", thumbnail);
+    json_t *video = JSON_OBJECT(
+        JSON_TEXT("channel", channel), JSON_TEXT("display_name", search_text_at(row, 1)),
+        JSON_TEXT("broadcast", id), JSON_TEXT("title", search_text_at(row, 3)),
+        JSON_TEXT("category", search_text_at(row, 4)), JSON_INT("started_ms", number_at(row, 5)),
+        JSON_INT("duration_ms", number_at(row, 6)), JSON_TAKE("thumbnail", thumbnail));
     return date_ms != 0 ? json_with_field(video, "date_ms", json_integer(date_ms)) : video;
 }
 

@@ -91,19 +91,23 @@ static json_t *found_json(struct views *views, const struct page *page)
     if (next == NULL) {
         return NULL;
     }
-    json_t *found = json_pack(
-        "{s:O, s:O, s:O, s:O, s:O?, s:O*}", "channels", lists[SEARCH_CHANNELS].rows, "categories",
-        lists[SEARCH_CATEGORIES].rows, "broadcasts", lists[SEARCH_BROADCASTS].rows, "clips",
-        lists[SEARCH_CLIPS].rows, "meant", visible_meant(views, page->job.answer), "next",
-        json_object_size(next) > 0 ? next : NULL);
+    json_t *found =
+        JSON_OBJECT(JSON_SHARE("channels", lists[SEARCH_CHANNELS].rows),
+                    JSON_SHARE("categories", lists[SEARCH_CATEGORIES].rows),
+                    JSON_SHARE("broadcasts", lists[SEARCH_BROADCASTS].rows),
+                    JSON_SHARE("clips", lists[SEARCH_CLIPS].rows),
+                    JSON_TAKE("meant", visible_meant(views, page->job.answer) != NULL
+                                           ? json_incref(visible_meant(views, page->job.answer))
+                                           : json_null()),
+                    JSON_SHARE_IF_ANY("next", json_object_size(next) > 0 ? next : NULL));
     json_decref(next);
     return found;
 }
 
 static json_t *newest_json(const struct page *page)
 {
-    return json_pack("{s:O, s:o}", "broadcasts", page->lists[SEARCH_BROADCASTS].rows, "next",
-                     next_json(page, SEARCH_BROADCASTS));
+    return JSON_OBJECT(JSON_SHARE("broadcasts", page->lists[SEARCH_BROADCASTS].rows),
+                       JSON_TAKE("next", next_json(page, SEARCH_BROADCASTS)));
 }
 
 static void respond(struct api_request *req, const struct page *page)

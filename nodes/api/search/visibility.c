@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "nodes/runtime/json/build.h"
 #include "nodes/services/directory/directory.h"
 #include "nodes/site/audience/right.h"
 #include "nodes/site/audience/standing.h"
@@ -34,7 +35,8 @@ static json_t *stream_json(struct views *views, const char *channel)
 {
     const struct lifecycle_channel *live = lifecycle_live(views, channel);
     bool is_rerun = live != NULL && lifecycle_is_rerun(&live->broadcast);
-    return json_pack("{s:b, s:o*}", "live", live != NULL, "rerun", is_rerun ? json_true() : NULL);
+    return JSON_OBJECT(JSON_FLAG("live", live != NULL),
+                       JSON_WHEN(is_rerun, JSON_FLAG("rerun", true)));
 }
 
 /* A broadcast that is gone would be judged by the live audience. */
@@ -72,7 +74,7 @@ static void judge_video(const struct api_request *req, const char *channel, cons
 
 static json_t *granted_json(const struct api_request *req, const char *channel, json_t *asked)
 {
-    json_t *granted = json_pack("{s:[]}", REFUSED);
+    json_t *granted = JSON_OBJECT(JSON_TAKE(REFUSED, json_array()));
     for (void *it = json_object_iter(asked); it != NULL; it = json_object_iter_next(asked, it)) {
         const char *broadcast = json_object_iter_key(it);
         bool is_stream = strcmp(broadcast, STREAM) == 0;

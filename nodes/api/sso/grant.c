@@ -6,6 +6,7 @@
 #include "base/text/strbuf.h"
 #include "nodes/api/sso/rights.h"
 #include "nodes/api/sso/rules.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/site/policy/sso.h"
 
 /* The issuer, a blank, the token, NUL, and a byte with the sources. Opening adds another NUL. */
@@ -89,9 +90,9 @@ json_t *grant_json(struct api_request *req)
     if (r == NULL) {
         return json_null();
     }
-    return json_pack("{s:I, s:b, s:b}", "confirmed_ms", (json_int_t)r->grant->confirmed_ms,
-                     "has_refresh_token", r->grant->refresh_token.len > 0, "may_stream",
-                     r->grant->may_stream);
+    return JSON_OBJECT(JSON_INT("confirmed_ms", r->grant->confirmed_ms),
+                       JSON_FLAG("has_refresh_token", r->grant->refresh_token.len > 0),
+                       JSON_FLAG("may_stream", r->grant->may_stream));
 }
 
 bool grant_allows_streaming(struct api *api, const char *user)

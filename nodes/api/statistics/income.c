@@ -3,6 +3,7 @@
 
 #include "nodes/api/payments/payments.h"
 #include "nodes/api/statistics/page.h"
+#include "nodes/runtime/json/build.h"
 #include "views/ledger/ledger.h"
 
 #define ENTRY_WORK 4
@@ -13,7 +14,7 @@ static int add_income(struct period *period, const char *currency, int64_t minor
     const json_t *before = json_object_get(period->income, currency);
     minor += json_integer_value(json_object_get(before, "minor"));
     json_t *sum =
-        json_pack("{s:I, s:i}", "minor", (json_int_t)minor, "digits", payments_digits(currency));
+        JSON_OBJECT(JSON_INT("minor", minor), JSON_INT("digits", payments_digits(currency)));
     return json_object_set_new(period->income, currency, sum) == 0 ? 0 : WEIR_ENOMEM;
 }
 

@@ -3,14 +3,15 @@
 #include <stdio.h>
 
 #include "nodes/api/statistics/page.h"
+#include "nodes/runtime/json/build.h"
 #include "views/lifecycle/lifecycle.h"
 
 static json_t *qualities_json(const struct statistics_playback *p)
 {
     json_t *list = json_array();
     for (unsigned i = 0; i < p->n_qualities; i++) {
-        json_t *item = json_pack("{s:I, s:I}", "lines", (json_int_t)p->quality_lines[i],
-                                 "played_ms", (json_int_t)p->quality_ms[i]);
+        json_t *item = JSON_OBJECT(JSON_INT("lines", p->quality_lines[i]),
+                                   JSON_INT("played_ms", p->quality_ms[i]));
         if (json_array_append_new(list, item) != 0) {
             json_decref(list);
             return NULL;
@@ -29,21 +30,22 @@ static json_t *start_json(const struct statistics_playback *p, unsigned percent)
 
 static json_t *playback_json(const struct statistics_playback *p)
 {
-    return json_pack("{s:I, s:I, s:I, s:o, s:o, s:o}", "viewing_ms", (json_int_t)p->viewing_ms,
-                     "stalled_ms", (json_int_t)p->stalled_ms, "starts",
-                     (json_int_t)statistics_playback_starts(p), "median_start_ms",
-                     start_json(p, 50), "p90_start_ms", start_json(p, 90), "qualities",
-                     qualities_json(p));
+    return JSON_OBJECT(JSON_INT("viewing_ms", p->viewing_ms), JSON_INT("stalled_ms", p->stalled_ms),
+                       JSON_INT("starts", statistics_playback_starts(p)),
+                       JSON_TAKE("median_start_ms", start_json(p, 50)),
+                       JSON_TAKE("p90_start_ms", start_json(p, 90)),
+                       JSON_TAKE("qualities", qualities_json(p)));
 }
 
 static json_t *with_sums(json_t *item, const struct statistics_sums *s)
 {
     /* Hundredths, so that a small channel does not show 0. */
     const double hundredths = s->live_ms > 0 ? 100.0 * (double)s->watch_ms / (double)s->live_ms : 0;
-    json_t *sums = json_pack("{s:I, s:I, s:f, s:I, s:o}", "live_ms", (json_int_t)s->live_ms,
-                             "watch_ms", (json_int_t)s->watch_ms, "average_viewers",
-                             (double)(int64_t)(hundredths + 0.5) / 100, "peak_viewers",
-                             (json_int_t)s->peak_viewers, "playback", playback_json(&s->playback));
+    json_t *sums =
+        JSON_OBJECT(JSON_INT("live_ms", s->live_ms), JSON_INT("watch_ms", s->watch_ms),
+                    JSON_REAL("average_viewers", (double)(int64_t)(hundredths + 0.5) / 100),
+                    JSON_INT("peak_viewers", s->peak_viewers),
+                    JSON_TAKE("playback", playback_json(&s->playback)));
     if (json_object_update_new(item, sums) != 0) {
         json_decref(item);
         return NULL;
@@ -53,21 +55,21 @@ static json_t *with_sums(json_t *item, const struct statistics_sums *s)
 
 json_t *statistics_broadcast_json(const struct statistics_broadcast *b)
 {
-    return with_sums(json_pack("{s:o, s:I, s:o, s:I}", "broadcast",
-                               json_sprintf("%016" PRIx64, b->id), "started_ms",
-                               (json_int_t)b->started_ms, "ended_ms",
-                               b->ended_ms != 0 ? json_integer(b->ended_ms) : json_null(), "views",
-                               (json_int_t)b->views),
+    return with_sums(JSON_OBJECT(JSON_TAKE("broadcast", json_sprintf("%016" PRIx64, b->id)),
+                                 JSON_INT("started_ms", b->started_ms),
+                                 JSON_TAKE("ended_ms", b->ended_ms != 0 ? json_integer(b->ended_ms)
+                                                                        : json_null()),
+                                 JSON_INT("views", b->views)),
                      &b->sums);
 }
 
 static json_t *statistics_month_json(uint32_t month, const struct statistics_month *m)
 {
-    return with_sums(json_pack("{s:o, s:I, s:o*}", "month",
-                               json_sprintf("%04u-%02u", month / 12, month % 12 + 1), "broadcasts",
-                               (json_int_t)m->broadcasts, "video_views",
-                               m->video_views > 0 ? json_integer(m->video_views) : NULL),
-                     &m->sums);
+    return with_sums(
+        JSON_OBJECT(JSON_TAKE("month", json_sprintf("%04u-%02u", month / 12, month % 12 + 1)),
+                    JSON_INT("broadcasts", m->broadcasts),
+                    JSON_WHEN(m->video_views > 0, JSON_INT("video_views", m->video_views))),
+        &m->sums);
 }
 
 static bool is_full(const struct statistics_page *page)
@@ -102,7 +104,8 @@ static int add_broadcast(void *data, const struct statistics_broadcast *b)
     if (rc != 0 && rc != WEIR_ENOTFOUND) {
         return rc;
     }
-    json_t *item = json_pack("{s:s, s:b}", "title", info.title, "deleted", !has_recording);
+    json_t *item =
+        JSON_OBJECT(JSON_TEXT("title", info.title), JSON_FLAG("deleted", !has_recording));
     if (json_object_update_new(item, statistics_broadcast_json(b)) != 0) {
         json_decref(item);
         return WEIR_ENOMEM;

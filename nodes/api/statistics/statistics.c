@@ -5,6 +5,7 @@
 #include "nodes/api/list.h"
 #include "nodes/api/statistics/page.h"
 #include "nodes/api/subject.h"
+#include "nodes/runtime/json/build.h"
 
 #define PAGE_DEFAULT      100
 #define CURSOR_DIGITS_MAX 18
@@ -15,7 +16,7 @@ static int write_periods(struct statistics_page *page)
     while (rc == 0 && page->list->n < page->n) {
         const struct period *p = &page->periods[page->list->n];
         json_t *more =
-            json_pack("{s:I, s:O}", "follows", (json_int_t)p->follows, "income", p->income);
+            JSON_OBJECT(JSON_INT("follows", p->follows), JSON_SHARE("income", p->income));
         if (json_object_update_new(p->item, more) != 0) {
             return WEIR_ENOMEM;
         }

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "base/text/strbuf.h"
+#include "nodes/runtime/json/build.h"
 #include "views/upload/loss_note.h"
 
 #define MESSAGE_SIZE 1024
@@ -49,14 +50,13 @@ static void put_loss(struct strbuf *out, unsigned kind, const struct upload_loss
 static json_t *loss_json(unsigned kind, const struct upload_loss *loss)
 {
     if (loss->amount == 0) {
-        return json_pack("{s:s}", "what", kinds[kind].name);
+        return JSON_OBJECT(JSON_TEXT("what", kinds[kind].name));
     }
     if (!kinds[kind].is_duration) {
-        return json_pack("{s:s, s:I}", "what", kinds[kind].name, "count", (json_int_t)loss->amount);
+        return JSON_OBJECT(JSON_TEXT("what", kinds[kind].name), JSON_INT("count", loss->amount));
     }
-    return json_pack("{s:s, s:I, s:I, s:I}", "what", kinds[kind].name, "duration_ms",
-                     (json_int_t)loss->amount, "from_ms", (json_int_t)loss->from_ms, "to_ms",
-                     (json_int_t)loss->to_ms);
+    return JSON_OBJECT(JSON_TEXT("what", kinds[kind].name), JSON_INT("duration_ms", loss->amount),
+                       JSON_INT("from_ms", loss->from_ms), JSON_INT("to_ms", loss->to_ms));
 }
 
 static json_t *losses_json(const struct upload *u)
@@ -87,20 +87,21 @@ static json_t *losses_json(const struct upload *u)
     if (u->has_dropped_original) {
         strbuf_put(&message, "; keep your file, because the allowance for originals is full");
     }
-    return json_pack("{s:s, s:s, s:o, s:o*}", "warning", warning, "message", text, "missing",
-                     missing, "original_dropped", u->has_dropped_original ? json_true() : NULL);
+    return JSON_OBJECT(JSON_TEXT("warning", warning), JSON_TEXT("message", text),
+                       JSON_TAKE("missing", missing),
+                       JSON_WHEN(u->has_dropped_original, JSON_FLAG("original_dropped", true)));
 }
 
 static json_t *result_json(const struct upload *u)
 {
     if (u->state == UPLOAD_REFUSED) {
-        return json_pack("{s:s, s:s}", "reason", u->reason, "message", u->message);
+        return JSON_OBJECT(JSON_TEXT("reason", u->reason), JSON_TEXT("message", u->message));
     }
     if (u->state == UPLOAD_DONE && u->has_losses) {
         return losses_json(u);
     }
     if (u->reason[0] != '\0') {
-        return json_pack("{s:s, s:s}", "warning", u->reason, "message", u->message);
+        return JSON_OBJECT(JSON_TEXT("warning", u->reason), JSON_TEXT("message", u->message));
     }
     return json_object();
 }
@@ -108,7 +109,7 @@ static json_t *result_json(const struct upload *u)
 static json_t *original_json(const char *channel, const struct upload *u)
 {
     if (u->file_id != u->id) {
-        return json_pack("{s:o}", "converted_from", json_sprintf("%016" PRIx64, u->file_id));
+        return JSON_OBJECT(JSON_TAKE("converted_from", json_sprintf("%016" PRIx64, u->file_id)));
     }
     if (!u->keeps_original) {
         return json_object();
@@ -117,12 +118,13 @@ static json_t *original_json(const char *channel, const struct upload *u)
     for (unsigned i = 0; i < u->n_audio_tracks; i++) {
         const struct upload_track *t = &u->audio_tracks[i];
         json_t *track =
-            json_pack("{s:i, s:b, s:i, s:s, s:s}", "number", (int)t->number, "used", t->is_used,
-                      "channels", (int)t->channels, "language", t->language, "title", t->title);
+            JSON_OBJECT(JSON_INT("number", t->number), JSON_FLAG("used", t->is_used),
+                        JSON_INT("channels", t->channels), JSON_TEXT("language", t->language),
+                        JSON_TEXT("title", t->title));
         (void)json_array_append_new(tracks, track);
     }
     json_t *path = json_sprintf("/api/channels/%s/uploads/%016" PRIx64 "/original", channel, u->id);
-    return json_pack("{s:o, s:o}", "original", path, "audio_tracks", tracks);
+    return JSON_OBJECT(JSON_TAKE("original", path), JSON_TAKE("audio_tracks", tracks));
 }
 
 json_t *upload_json(const char *channel, const struct upload *u)
@@ -131,12 +133,13 @@ json_t *upload_json(const char *channel, const struct upload *u)
                                          [UPLOAD_CONVERTING] = "converting",
                                          [UPLOAD_DONE] = "done",
                                          [UPLOAD_REFUSED] = "refused"};
-    json_t *json = json_pack("{s:o, s:s, s:s, s:s, s:I, s:I, s:i, s:I, s:o}", "upload",
-                             json_sprintf("%016" PRIx64, u->id), "state", states[u->state], "title",
-                             u->title, "metadata", u->metadata, "length", (json_int_t)u->length,
-                             "offset", (json_int_t)u->offset, "percent", (int)u->percent,
-                             "created_ms", (json_int_t)u->created_ms, "expires_ms",
-                             u->expires_ms != 0 ? json_integer(u->expires_ms) : json_null());
+    json_t *json = JSON_OBJECT(
+        JSON_TAKE("upload", json_sprintf("%016" PRIx64, u->id)),
+        JSON_TEXT("state", states[u->state]), JSON_TEXT("title", u->title),
+        JSON_TEXT("metadata", u->metadata), JSON_INT("length", u->length),
+        JSON_INT("offset", u->offset), JSON_INT("percent", u->percent),
+        JSON_INT("created_ms", u->created_ms),
+        JSON_TAKE("expires_ms", u->expires_ms != 0 ? json_integer(u->expires_ms) : json_null()));
     if (json_object_update_new(json, result_json(u)) != 0 ||
         json_object_update_new(json, original_json(channel, u)) != 0) {
         json_decref(json);

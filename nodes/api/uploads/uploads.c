@@ -15,6 +15,7 @@
 #include "nodes/api/uploads/download.h"
 #include "nodes/api/uploads/json.h"
 #include "nodes/api/uploads/probe.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/site/channel_owner.h"
 #include "nodes/site/site_limits.h"
 #include "nodes/site/stream_settings.h"
@@ -418,9 +419,9 @@ static void get_uploads(struct api_request *req)
 {
     if (api_find_channel(req, NULL)) {
         api_reply(req, 200,
-                  json_pack("{s:o, s:o, s:I}", "uploads", list_json(req, add_unless_done),
-                            "warnings", list_json(req, add_warned), "max_bytes",
-                            (json_int_t)length_max(req->node)));
+                  JSON_OBJECT(JSON_TAKE("uploads", list_json(req, add_unless_done)),
+                              JSON_TAKE("warnings", list_json(req, add_warned)),
+                              JSON_INT("max_bytes", length_max(req->node))));
     }
 }
 
@@ -558,7 +559,7 @@ static void delete_original(struct api_request *req)
     if (rc == 1) {
         api_error(req, 409, "converting", "the file is being converted again; wait for that");
     } else if (api_check(req, rc, "uploads") && submit_cancellation(req, u.id)) {
-        api_reply(req, 200, json_pack("{s:s, s:b}", "id", req->id, "deleted", true));
+        api_reply(req, 200, JSON_OBJECT(JSON_TEXT("id", req->id), JSON_FLAG("deleted", true)));
     }
 }
 

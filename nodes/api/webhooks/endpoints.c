@@ -14,6 +14,7 @@
 #include "nodes/api/webhooks/owner.h"
 #include "nodes/api/webhooks/sender.h"
 #include "nodes/api/webhooks/webhooks.h"
+#include "nodes/runtime/json/build.h"
 #include "views/accounts/restored.h"
 
 #define QUEUE_MS 5000
@@ -74,9 +75,11 @@ static json_t *hook_json(const struct webhook *hook, const char *url)
 {
     char host[WEBHOOK_HOST_MAX];
     (void)webhook_address_check("", url, host);
-    return json_pack("{s:s, s:s, s:s, s:o, s:b, s:I}", "id", hook->id, "host", host, "format",
-                     webhook_format_names[hook->format], "events", types_json(hook->types),
-                     "unlisted", hook->gets_unlisted, "created_ms", (json_int_t)hook->created_ms);
+    return JSON_OBJECT(JSON_TEXT("id", hook->id), JSON_TEXT("host", host),
+                       JSON_TEXT("format", webhook_format_names[hook->format]),
+                       JSON_TAKE("events", types_json(hook->types)),
+                       JSON_FLAG("unlisted", hook->gets_unlisted),
+                       JSON_INT("created_ms", hook->created_ms));
 }
 
 static json_t *stored_hook_json(struct api_request *req, const struct webhook *hook)
@@ -87,10 +90,10 @@ static json_t *stored_hook_json(struct api_request *req, const struct webhook *h
     json_t *json = hook_json(hook, secrets.url);
     sodium_memzero(&secrets, sizeof(secrets));
     if (find_health(req, hook, &health) && webhook_is_disabled(&health)) {
-        json_t *disabled = json_pack("{s:s, s:I, s:i, s:s}", "cause",
-                                     webhook_is_gone(&health) ? "gone" : "failing", "since_ms",
-                                     (json_int_t)health.since_ms, "status", (int)health.status,
-                                     "problem", health.problem);
+        json_t *disabled =
+            JSON_OBJECT(JSON_TEXT("cause", webhook_is_gone(&health) ? "gone" : "failing"),
+                        JSON_INT("since_ms", health.since_ms), JSON_INT("status", health.status),
+                        JSON_TEXT("problem", health.problem));
         (void)json_object_set_new(json, "disabled", disabled);
     }
     return json;
@@ -116,18 +119,21 @@ static void get_hooks(struct api_request *req)
     struct webhook_list list;
     if (find_all(req, &list)) {
         api_reply(req, 200,
-                  json_pack("{s:o, s:i, s:o}", "webhooks", hooks_json(req, &list), "webhooks_max",
-                            WEBHOOKS_MAX, "events", types_json(allowed_types(req))));
+                  JSON_OBJECT(JSON_TAKE("webhooks", hooks_json(req, &list)),
+                              JSON_INT("webhooks_max", WEBHOOKS_MAX),
+                              JSON_TAKE("events", types_json(allowed_types(req)))));
     }
 }
 
 static json_t *delivery_json(struct api_request *req, const struct webhook_delivery *d)
 {
-    return json_pack("{s:s+, s:s, s:i, s:I, s:i, s:s?, s:o?}", "id", WEBHOOK_ID_PREFIX, d->event_id,
-                     "state", state_names[d->m.state], "attempts", (int)d->m.attempts, "tried_ms",
-                     (json_int_t)d->m.tried_ms, "status", (int)d->m.status, "problem",
-                     d->problem[0] != '\0' ? d->problem : NULL, "event",
-                     webhook_delivery_event(req->views, &req->api->seal, d));
+    json_t *event = webhook_delivery_event(req->views, &req->api->seal, d);
+    return JSON_OBJECT(JSON_TAKE("id", json_sprintf(WEBHOOK_ID_PREFIX "%s", d->event_id)),
+                       JSON_TEXT("state", state_names[d->m.state]),
+                       JSON_INT("attempts", d->m.attempts), JSON_INT("tried_ms", d->m.tried_ms),
+                       JSON_INT("status", d->m.status),
+                       JSON_TEXT_OR_NULL("problem", d->problem[0] != '\0' ? d->problem : NULL),
+                       JSON_TAKE("event", event != NULL ? event : json_null()));
 }
 
 static void list_delivery(struct api_request *req, const char *event_id, json_t *list)
@@ -154,7 +160,8 @@ static void get_deliveries(struct api_request *req)
     for (unsigned i = 0; i < MIN(b.recent.n, WEBHOOK_KEPT); i++) {
         list_delivery(req, b.recent.at[i], list);
     }
-    api_reply(req, 200, json_pack("{s:o, s:i}", "deliveries", list, "pending", b.pending.total));
+    api_reply(req, 200,
+              JSON_OBJECT(JSON_TAKE("deliveries", list), JSON_INT("pending", b.pending.total)));
 }
 
 /* --- Adding and removing --- */
@@ -286,7 +293,7 @@ static void delete_hook(struct api_request *req)
     }
     start_erase_hook(req, &hook);
     if (api_await(req, "records")) {
-        api_reply(req, 200, json_pack("{s:s, s:b}", "id", hook.id, "deleted", true));
+        api_reply(req, 200, JSON_OBJECT(JSON_TEXT("id", hook.id), JSON_FLAG("deleted", true)));
     }
 }
 

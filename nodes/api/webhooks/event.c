@@ -7,6 +7,7 @@
 #include <time.h>
 
 #include "nodes/api/site.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/site/audience/right.h"
 #include "nodes/site/audience/standing.h"
 #include "nodes/site/gate/gate.h"
@@ -190,14 +191,16 @@ json_t *webhook_event_json(const struct node *node, const struct webhook_event *
     site_url(node, site);
     (void)gmtime_r(&time_s, &utc);
     (void)strftime(second, sizeof(second), "%Y-%m-%dT%H:%M:%S", &utc);
-    json_t *all =
-        json_pack("{s:s?, s:s++}", "channel", unless_empty(event->channel), "url", site, "/", path);
+    json_t *all = JSON_OBJECT(JSON_TEXT_OR_NULL("channel", unless_empty(event->channel)),
+                              JSON_TAKE("url", json_sprintf("%s/%s", site, path)));
     if (json_object_update_new(all, data) != 0) {
         json_decref(all);
         return NULL;
     }
-    return json_pack("{s:s, s:o, s:o}", "type", webhook_type_names[event->type], "timestamp",
-                     json_sprintf("%s.%03dZ", second, (int)(event->time_ms % 1000)), "data", all);
+    return JSON_OBJECT(
+        JSON_TEXT("type", webhook_type_names[event->type]),
+        JSON_TAKE("timestamp", json_sprintf("%s.%03dZ", second, (int)(event->time_ms % 1000))),
+        JSON_TAKE("data", all));
 }
 
 struct description {
@@ -240,18 +243,19 @@ static json_t *tip_json(const struct description *d, const Weir__LedgerRecord *r
 {
     const char *text = r->tip->text;
     bool has_text = text[0] != '\0' && passes(d, r->tip->user, GATE_MESSAGE, text);
-    return json_pack("{s:s?, s:s?}", "user", shown_user(d, ledger_shown_payer(r)), "text",
-                     has_text ? text : NULL);
+    return JSON_OBJECT(JSON_TEXT_OR_NULL("user", shown_user(d, ledger_shown_payer(r))),
+                       JSON_TEXT_OR_NULL("text", has_text ? text : NULL));
 }
 
 static json_t *subscription_json(const struct description *d, const struct ledger_entry *entry,
                                  const Weir__LedgerRecord *r)
 {
     bool is_gift = ledger_is_gift(r);
-    return json_pack("{s:s?, s:i, s:i, s:i, s:b, s:s?}", "user", shown_user(d, entry->after.user),
-                     "tier", (int)entry->tier, "months", (int)entry->months, "months_total",
-                     (int)entry->after.months_total, "gift", is_gift, "by",
-                     is_gift ? shown_user(d, ledger_shown_payer(r)) : NULL);
+    return JSON_OBJECT(
+        JSON_TEXT_OR_NULL("user", shown_user(d, entry->after.user)), JSON_INT("tier", entry->tier),
+        JSON_INT("months", entry->months), JSON_INT("months_total", entry->after.months_total),
+        JSON_FLAG("gift", is_gift),
+        JSON_TEXT_OR_NULL("by", is_gift ? shown_user(d, ledger_shown_payer(r)) : NULL));
 }
 
 static int describe_entry(struct description *d)
@@ -265,9 +269,10 @@ static int describe_entry(struct description *d)
         return rc;
     }
     d->data = e->type == WEBHOOK_TIP ? tip_json(d, r) : subscription_json(d, &entry, r);
-    json_t *money = json_pack("{s:I, s:s, s:b}", "minor", (json_int_t)ledger_record_minor(r),
-                              "currency", r->currency[0] != '\0' ? r->currency : LEDGER_CURRENCY,
-                              "test", is_test_payment(r));
+    json_t *money =
+        JSON_OBJECT(JSON_INT("minor", ledger_record_minor(r)),
+                    JSON_TEXT("currency", r->currency[0] != '\0' ? r->currency : LEDGER_CURRENCY),
+                    JSON_FLAG("test", is_test_payment(r)));
     weir__ledger_record__free_unpacked(r, NULL);
     return json_object_update_new(d->data, money) == 0 ? 0 : WEIR_ENOMEM;
 }
@@ -285,9 +290,10 @@ static int describe_clip(struct description *d, uint64_t id)
         clip.title[0] = '\0';
     }
     (void)snprintf(d->path, sizeof(d->path), "%s/clip/%016" PRIx64, d->event->channel, id);
-    d->data = json_pack("{s:o, s:o, s:s?, s:s}", "clip", json_sprintf("%016" PRIx64, id),
-                        "broadcast", json_sprintf("%016" PRIx64, clip.broadcast), "user",
-                        unless_empty(clip.by), "text", clip.title);
+    d->data = JSON_OBJECT(JSON_TAKE("clip", json_sprintf("%016" PRIx64, id)),
+                          JSON_TAKE("broadcast", json_sprintf("%016" PRIx64, clip.broadcast)),
+                          JSON_TEXT_OR_NULL("user", unless_empty(clip.by)),
+                          JSON_TEXT("text", clip.title));
     return 0;
 }
 
@@ -314,8 +320,8 @@ static int describe_stream(struct description *d, const char *broadcast)
     use_scheduled_title(d, node_id_parse(broadcast), &channel);
     d->is_listed = watch_broadcast_is_public(d->node->views, d->event->channel,
                                              node_id_parse(broadcast), d->event->time_ms);
-    d->data = json_pack("{s:s, s:s, s:s}", "broadcast", broadcast, "title", channel.title,
-                        "category", channel.category);
+    d->data = JSON_OBJECT(JSON_TEXT("broadcast", broadcast), JSON_TEXT("title", channel.title),
+                          JSON_TEXT("category", channel.category));
     return rc;
 }
 
@@ -331,7 +337,7 @@ static int describe_copy(struct description *d)
         rc = WEIR_ENOTFOUND; /* it has just left the outbox */
     } else if (e->type == WEBHOOK_FOLLOW) {
         d->is_hidden = shown_user(d, r->copy->user) == NULL;
-        d->data = json_pack("{s:s}", "user", r->copy->user);
+        d->data = JSON_OBJECT(JSON_TEXT("user", r->copy->user));
     } else if (e->type == WEBHOOK_CLIP) {
         rc = describe_clip(d, r->copy->clip);
     } else {

@@ -4,8 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "net/json_text.h"
 #include "nodes/api/payments/payments.h"
 #include "nodes/api/webhooks/event.h"
+#include "nodes/runtime/json/build.h"
 
 /* Discord takes 2,000 characters. The longest text has 400 bytes, and escaping doubles them. */
 #define MESSAGE_BYTES_MAX 8192
@@ -143,12 +145,13 @@ static json_t *message_string(const json_t *event, void (*escape)(struct bytes *
 static json_t *body_json(enum webhook_format format, const json_t *event)
 {
     if (format == WEBHOOK_DISCORD) {
-        return json_pack("{s:o, s:{s:[]}}", "content", message_string(event, escape_for_discord),
-                         "allowed_mentions", "parse");
+        return JSON_OBJECT(
+            JSON_TAKE("content", message_string(event, escape_for_discord)),
+            JSON_TAKE("allowed_mentions", JSON_OBJECT(JSON_TAKE("parse", json_array()))));
     }
     if (format == WEBHOOK_SLACK) { /* with link_names, a plain "@here" would be a mention */
-        return json_pack("{s:o, s:b, s:b}", "text", message_string(event, escape_for_slack),
-                         "mrkdwn", false, "link_names", false);
+        return JSON_OBJECT(JSON_TAKE("text", message_string(event, escape_for_slack)),
+                           JSON_FLAG("mrkdwn", false), JSON_FLAG("link_names", false));
     }
     return json_deep_copy(event);
 }
@@ -156,7 +159,7 @@ static json_t *body_json(enum webhook_format format, const json_t *event)
 int webhook_format_body(enum webhook_format format, const json_t *event, struct bytes *out)
 {
     json_t *json = body_json(format, event);
-    char *text = json_dumps(json, JSON_COMPACT);
+    char *text = json_to_text(json, JSON_COMPACT);
     json_decref(json);
     if (text == NULL) {
         return WEIR_ENOMEM;

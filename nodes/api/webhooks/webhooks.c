@@ -8,6 +8,7 @@
 #include "nodes/api/webhooks/collector.h"
 #include "nodes/api/webhooks/sender.h"
 #include "nodes/api/webhooks/store.h"
+#include "nodes/runtime/json/build.h"
 
 #define ON_REQUEST_MAX 64 /* running, and also waiting; each holds one of API_WAITING_MAX places */
 
@@ -48,8 +49,9 @@ bool webhooks_announce_report(struct api_request *req, const struct report *repo
     if (!api_check(req, webhooks_wanting(req->views, &event, &list), "webhooks") || list.n == 0) {
         return !req->answered;
     }
-    json_t *data = json_pack("{s:s, s:s?}", "report", report->id, "user",
-                             report->user[0] != '\0' ? report->user : NULL);
+    json_t *data =
+        JSON_OBJECT(JSON_TEXT("report", report->id),
+                    JSON_TEXT_OR_NULL("user", report->user[0] != '\0' ? report->user : NULL));
     json_t *json = api_own_json(req, webhook_event_json(req->node, &event, "-/admin", data));
     for (unsigned i = 0; i < list.n; i++) {
         struct webhook_delivery delivery;

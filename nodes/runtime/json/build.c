@@ -50,7 +50,7 @@ struct json_field json_text_if_any(const char *name, const char *text)
     return JSON_WHEN(text != NULL, JSON_TEXT(name, text));
 }
 
-struct json_field json_share_if_any(const char *name, json_t *json)
+struct json_field json_take_if_any(const char *name, json_t *json)
 {
-    return JSON_WHEN(json != NULL, JSON_SHARE(name, json));
+    return JSON_WHEN(json != NULL, JSON_TAKE(name, json));
 }

@@ -30,8 +30,9 @@ struct json_field {
 /* These take a NULL text for null, or omit its field. */
 #define JSON_TEXT_OR_NULL(name, text) JSON_TAKE(name, json_text_or_null(text))
 #define JSON_TEXT_IF_ANY(name, text)  json_text_if_any(name, text)
-/* Omits the field of a NULL value, which is borrowed. */
-#define JSON_SHARE_IF_ANY(name, json) json_share_if_any(name, json)
+/* These omit the field of a NULL value, so they can't tell that from a failure. Prefer JSON_WHEN. */
+#define JSON_TAKE_IF_ANY(name, json)  json_take_if_any(name, json)
+#define JSON_SHARE_IF_ANY(name, json) json_take_if_any(name, json_incref(json))
 
 #define JSON_OBJECT(...) json_object_of((const struct json_field[]){__VA_ARGS__, {.is_end = true}})
 /* The names of its fields are NULL. */
@@ -49,6 +50,6 @@ json_t *json_object_of(const struct json_field *fields);
 json_t *json_array_of(const struct json_field *elements);
 json_t *json_text_or_null(const char *text);
 struct json_field json_text_if_any(const char *name, const char *text);
-struct json_field json_share_if_any(const char *name, json_t *json);
+struct json_field json_take_if_any(const char *name, json_t *json);
 
 #endif
