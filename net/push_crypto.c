@@ -12,7 +12,7 @@
 #include <openssl/rand.h>
 #include <sodium.h>
 
-#include "net/json_text.h"
+#include "net/json/text.h"
 
 #define CURVE        "P-256"
 #define RECORD_SIZE  4096

@@ -6,7 +6,7 @@
 #include <sys/stat.h>
 
 #include "clients/backup/writer_priv.h"
-#include "net/json_text.h"
+#include "net/json/text.h"
 #include "views/snapshot/format.h"
 
 #define ANSWER_MAX 65536

@@ -14,7 +14,7 @@
 #include "clients/cli/admin.h"
 #include "clients/cli/chat_owner.h"
 #include "clients/cli/cli.h"
-#include "net/json_text.h"
+#include "net/json/text.h"
 #include "net/tls.h"
 #include "net/ws_client.h"
 

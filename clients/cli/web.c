@@ -8,7 +8,7 @@
 #include "clients/blocking/network.h"
 #include "clients/cli/admin.h"
 #include "config/release.h"
-#include "net/json_text.h"
+#include "net/json/text.h"
 
 /* One request to one node. */
 struct web_call {

@@ -9,7 +9,7 @@
 
 #include "base/text/affix.h"
 #include "base/text/strbuf.h"
-#include "net/json_text.h"
+#include "net/json/text.h"
 #include "net/outbound/authorities_curl.h"
 
 #define ANSWER_MAX        (1U << 20)

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "net/json_text.h"
+#include "net/json/text.h"
 #include "nodes/api/list.h"
 #include "nodes/homes/homes.h"
 #include "nodes/runtime/json/reader.h"

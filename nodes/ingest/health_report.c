@@ -4,7 +4,7 @@
 
 #include <jansson.h>
 
-#include "net/json_text.h"
+#include "net/json/text.h"
 #include "nodes/ingest/advice.h"
 #include "proto/calls/api.pb-c.h"
 

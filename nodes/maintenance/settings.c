@@ -5,7 +5,7 @@
 #include <sys/param.h>
 
 #include "base/logging.h"
-#include "net/json_text.h"
+#include "net/json/text.h"
 #include "nodes/homes/homes.h"
 #include "nodes/runtime/calls/calls.h"
 #include "nodes/runtime/condition.h"

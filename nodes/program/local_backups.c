@@ -10,7 +10,7 @@
 #include "base/system/files.h"
 #include "config/records_only.h"
 #include "log/batch.h"
-#include "net/json_text.h"
+#include "net/json/text.h"
 #include "nodes/bootstrap/folder.h"
 #include "nodes/services/backups/reports.h"
 #include "proto/messages.h"

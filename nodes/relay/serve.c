@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "net/http/preflight.h"
-#include "net/json_text.h"
+#include "net/json/text.h"
 #include "nodes/edge/playback/collector.h"
 #include "nodes/program/https.h"
 #include "nodes/program/metrics_page.h"

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "net/json_text.h"
+#include "net/json/text.h"
 
 /* --- Receiving --- */
 

@@ -7,7 +7,7 @@
 
 #include "base/metrics.h"
 #include "base/text/strbuf.h"
-#include "net/json_text.h"
+#include "net/json/text.h"
 #include "nodes/homes/refusal.h"
 #include "nodes/runtime/calls/calls.h"
 #include "nodes/runtime/condition.h"

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "net/json_text.h"
+#include "net/json/text.h"
 #include "nodes/api/follows/follows.h"
 #include "nodes/api/homes.h"
 #include "nodes/runtime/json/build.h"

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "net/json_text.h"
+#include "net/json/text.h"
 #include "nodes/api/accounts/email.h"
 #include "nodes/api/accounts/language.h"
 #include "nodes/api/notify/mail_brand.h"

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "net/json_text.h"
+#include "net/json/text.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/site/branding.h"
 #include "nodes/site/channel_look.h"

@@ -4,7 +4,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "net/json_text.h"
+#include "net/json/text.h"
 #include "nodes/api/schedule/schedule.h"
 #include "nodes/api/slices.h"
 #include "nodes/runtime/json/build.h"

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "net/json_text.h"
+#include "net/json/text.h"
 #include "nodes/api/payments/payments.h"
 #include "nodes/api/webhooks/event.h"
 #include "nodes/runtime/json/build.h"

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "net/json_text.h"
+#include "net/json/text.h"
 
 /* Takes `failure`. */
 static void respond_failure(struct http_exchange *ex, int status, json_t *failure)

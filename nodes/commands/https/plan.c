@@ -7,7 +7,7 @@
 
 #include "base/crc32c.h"
 #include "base/text/strbuf.h"
-#include "net/json_text.h"
+#include "net/json/text.h"
 
 #define HEAD_FORMAT "weir-https-plan 1 %08x\n"
 #define HEAD_SIZE   sizeof("weir-https-plan 1 00000000\n")

@@ -8,7 +8,7 @@
 #include "clients/blocking/wait.h"
 #include "clients/cli/admin.h"
 #include "clients/cli/json.h"
-#include "net/json_text.h"
+#include "net/json/text.h"
 #include "views/accounts/restored.h"
 
 #define ASK_MS        2000 /* then the next node */

@@ -13,7 +13,7 @@
 #include "clients/cli/json.h"
 #include "config/text.h"
 #include "net/join_wire.h"
-#include "net/json_text.h"
+#include "net/json/text.h"
 #include "nodes/commands/cluster/cluster.h"
 #include "nodes/commands/setup/bundle.h"
 #include "nodes/commands/setup/files.h"

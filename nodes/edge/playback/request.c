@@ -7,7 +7,7 @@
 #include "base/admission.h"
 #include "base/map.h"
 #include "base/metrics.h"
-#include "net/json_text.h"
+#include "net/json/text.h"
 #include "nodes/runtime/role.h"
 
 #define HEADERS "Cache-Control: no-store\r\n" HTTP_OPEN

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/text/strbuf.h"
-#include "net/json_text.h"
+#include "net/json/text.h"
 
 void playback_sums_clear(struct playback_sums *sums)
 {

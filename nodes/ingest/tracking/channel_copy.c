@@ -6,7 +6,7 @@
 #include <sys/param.h>
 
 #include "base/text/strbuf.h"
-#include "net/json_text.h"
+#include "net/json/text.h"
 #include "nodes/runtime/json/build.h"
 #include "proto/checksummed.h"
 

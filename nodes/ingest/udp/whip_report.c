@@ -5,7 +5,7 @@
 
 #include "base/text/strbuf.h"
 #include "base/text/url.h"
-#include "net/json_text.h"
+#include "net/json/text.h"
 #include "nodes/ingest/udp/gathering.h"
 #include "nodes/services/encoders/whip.h"
 

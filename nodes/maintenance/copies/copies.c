@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "base/address.h"
-#include "net/json_text.h"
+#include "net/json/text.h"
 #include "nodes/maintenance/copies/copies_priv.h"
 #include "nodes/runtime/condition.h"
 

@@ -8,7 +8,7 @@
 #include "base/env_call.h"
 #include "base/logging.h"
 #include "base/text/strbuf.h"
-#include "net/json_text.h"
+#include "net/json/text.h"
 #include "nodes/commands/https/command.h"
 #include "nodes/commands/https/report.h"
 #include "nodes/program/certificates/files.h"

@@ -4,7 +4,7 @@
 #include "base/text/strbuf.h"
 #include "config/move/json.h"
 #include "config/move/stored.h"
-#include "net/json_text.h"
+#include "net/json/text.h"
 #include "nodes/commands/restore/start.h"
 #include "nodes/program/domain/priv.h"
 #include "nodes/services/relays/relays.h"

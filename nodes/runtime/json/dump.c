@@ -6,7 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/text/utf8.h"
-#include "net/json_text.h"
+#include "net/json/text.h"
 
 #define FIRST_BYTES "\x7f\xc2\xd8\xe2" /* of the controls that Jansson does not escape */
 

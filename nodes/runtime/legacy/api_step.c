@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "net/json_text.h"
+#include "net/json/text.h"
 #include "nodes/runtime/calls/table.h"
 #include "nodes/runtime/legacy/routes.h"
 #include "proto/calls/api.pb-c.h"

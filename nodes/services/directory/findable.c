@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/crc32c.h"
-#include "net/json_text.h"
+#include "net/json/text.h"
 #include "nodes/services/video/recording_json.h"
 #include "nodes/services/video/thumbnail.h"
 #include "nodes/site/audience/origins.h"

@@ -5,7 +5,7 @@
 
 #include <sodium.h>
 
-#include "net/json_text.h"
+#include "net/json/text.h"
 
 #define CODE_BYTES 24
 

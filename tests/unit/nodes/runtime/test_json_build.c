@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "net/json_text.h"
+#include "net/json/text.h"
 #include "nodes/runtime/json/build.h"
 
 static const char expected[] =

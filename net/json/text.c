@@ -1,4 +1,4 @@
-#include "net/json_text.h"
+#include "net/json/text.h"
 
 #include <string.h>
 
