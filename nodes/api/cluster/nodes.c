@@ -142,7 +142,6 @@ static void get_nodes(struct api_request *req)
     rows.counts = api_own_json(req, count_homes(req->node->homes));
     api_fanout(req, &request.base,
                (struct fanout_events){.data = &rows, .wants = add_row, .each = on_state});
-    api_await(req, "nodes"); /* a refused fan-out has not waited for the other two */
 }
 
 const struct endpoint api_nodes[] = {
