@@ -246,9 +246,7 @@ static void begin_announcement(struct api_request *req)
 {
     const struct sending *s = req->task->state;
     api_prepare(req, 200, json_object());
-    if (api_own(req, req, on_announced) != NULL) {
-        webhook_announce(req, &s->hook);
-    }
+    webhook_announce(req, &s->hook);
 }
 
 static void announce(struct task *t)
@@ -262,6 +260,7 @@ static void announce(struct task *t)
     }
     req->task = t;
     s->is_announcing = true;
+    (void)api_own(req, req, on_announced); /* the handler does not run without a free fiber */
     api_request_start(req, begin_announcement);
 }
 
