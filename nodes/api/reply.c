@@ -137,7 +137,8 @@ bool api_is_awaited(const struct api_request *req)
 
 void api_charge(struct api_request *req, uint64_t began_ns)
 {
-    uint64_t took_ns = env_now_ns(req->node->env) - began_ns;
+    req->charged_ns = env_now_ns(req->node->env);
+    const uint64_t took_ns = req->charged_ns - began_ns;
     req->work_ns += took_ns;
     if (req->ex != NULL) {
         http_charge(req->ex, took_ns);

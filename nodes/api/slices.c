@@ -16,7 +16,6 @@ bool api_yield(struct api_request *req)
         return api_check(req, WEIR_ECLOSED, "request");
     }
     api_charge(req, MAX(req->resumed_ns, req->charged_ns));
-    req->charged_ns = env_now_ns(req->node->env);
     return req->charged_ns - req->resumed_ns < SCHEDULER_TURN_NS || api_sleep(req, 0);
 }
 
