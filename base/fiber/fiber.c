@@ -149,14 +149,14 @@ void fiber_end_operation(struct fiber *f)
 }
 
 /* The guards also act if nothing is left to wait for, so that tests find a misplaced wait. */
-void fiber_await_interruptibly(const char *what, void (*interrupt)(void *data), void *data)
+bool fiber_await_interruptibly(const char *what, void (*interrupt)(void *data), void *data)
 {
     struct fiber *f = current;
     assert(f != NULL && "a callback or a fold can't wait");
     assert(f->n_bans == 0 && "a read transaction must end before a wait");
     end_loans(f);
     if (f->n_operations == 0) {
-        return;
+        return false;
     }
     f->state = FIBER_WAITING;
     f->waits_for = what;
@@ -165,6 +165,7 @@ void fiber_await_interruptibly(const char *what, void (*interrupt)(void *data), 
     context_leave(&f->context);
     f->waits_for = NULL;
     f->interrupt = NULL;
+    return true;
 }
 
 void fiber_await(const char *what)

@@ -44,8 +44,8 @@ void fiber_end_operation(struct fiber *fiber);
 /* Returns when all operations of the current fiber have ended. `what` is for people, and static. */
 void fiber_await(const char *what);
 /* The same, for an operation that can be given up: fiber_cancel calls `interrupt`, which must end
- * it. */
-void fiber_await_interruptibly(const char *what, void (*interrupt)(void *data), void *data);
+ * it. False: nothing was left to wait for. */
+bool fiber_await_interruptibly(const char *what, void (*interrupt)(void *data), void *data);
 
 /* Waits for this time, for the loop's budget (base/scheduler.h), and for all operations.
  * WEIR_ECLOSED: it was cancelled before or meanwhile. WEIR_ENOMEM. */

@@ -217,8 +217,9 @@ bool api_await_interruptibly(struct api_request *req, const char *what,
                              void (*interrupt)(void *data), void *data)
 {
     assert(req->fiber == fiber_current());
-    fiber_await_interruptibly(what, interrupt, data);
-    req->resumed_ns = env_now_ns(req->node->env);
+    if (fiber_await_interruptibly(what, interrupt, data)) {
+        req->resumed_ns = env_now_ns(req->node->env);
+    }
     return !req->answered;
 }
 

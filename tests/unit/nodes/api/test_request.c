@@ -245,6 +245,7 @@ static void work_endlessly(struct api_request *req)
 {
     do {
         use_a_slice(req);
+        api_await(req, "nothing");
     } while (api_yield(req));
 }
 
@@ -384,12 +385,12 @@ static env_defer_cb cancel;
 
 __typeof__(fiber_await_interruptibly) __real_fiber_await_interruptibly,
     __wrap_fiber_await_interruptibly;
-void __wrap_fiber_await_interruptibly(const char *what, void (*interrupt)(void *data), void *data)
+bool __wrap_fiber_await_interruptibly(const char *what, void (*interrupt)(void *data), void *data)
 {
     if (strcmp(what, "operations") != 0 && ++n_waits == cancelled_wait) {
         env_defer(nodes[0].env, &cancellation, cancel);
     }
-    __real_fiber_await_interruptibly(what, interrupt, data);
+    return __real_fiber_await_interruptibly(what, interrupt, data);
 }
 
 static int add_numbers(struct api_list *list)
