@@ -184,10 +184,7 @@ static int render_playlist(struct edge_channel *ch, const struct lifecycle_chann
     struct edge *e = ch->edge;
     const enum edge_form form = requested->form;
     struct edge_reports reports;
-    int rc = edge_reports_list(e, c, requested, &reports);
-    if (rc != 0) {
-        return rc;
-    }
+    edge_reports_list(e, c, requested, &reports);
     char prefix[EDGE_FOLDER_SIZE], earlier[LIFECYCLE_RING_SEGMENTS][EDGE_FOLDER_SIZE];
     edge_media_folder(prefix, "", c->broadcast.id, r->name, form);
     struct playlist_media p = {.kind = PLAYLIST_LIVE,

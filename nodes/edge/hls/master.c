@@ -200,6 +200,18 @@ static bool is_offered(const struct lifecycle_channel *c, const struct lifecycle
                                !edge_rendition_stale(c, r) && !has_usable(c, 0, UINT64_MAX));
 }
 
+bool edge_live_is_split(const struct lifecycle_channel *c)
+{
+    struct edge_variant list[LIFECYCLE_RENDITIONS_MAX];
+    struct edge_master master = {.list = list};
+    for (unsigned i = 0; i < c->n_renditions; i++) {
+        if (is_offered(c, c->renditions[i])) {
+            list[master.n++] = (struct edge_variant){.rendition = c->renditions[i]};
+        }
+    }
+    return edge_variants_are_split(&master);
+}
+
 /* The sums of earlier segments lack unrecorded bytes, so with gaps only the ring counts. */
 static uint32_t measured_average(const struct lifecycle_rendition *r, bool has_gaps)
 {

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "media/package/rendition.h"
+#include "nodes/edge/hls/variants.h"
 
 struct listing {
     const struct lifecycle_channel *channel;
@@ -13,24 +14,12 @@ struct listing {
     struct edge_reports *reports;
 };
 
-/* The master playlist then names the video in split/, and the audio in a group. */
-static bool has_audio_tracks(const struct lifecycle_channel *c)
-{
-    for (unsigned i = 0; i < c->n_renditions; i++) {
-        const struct rendition what = rendition_of(c->renditions[i]->name);
-        if (what.kind == RENDITION_SOUND && what.track > 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* A program that loads video with its audio is told of the same kind of playlist. */
 static const char *video_folder_for(const struct lifecycle_channel *c,
                                     const struct edge_reporter *reporter)
 {
     const bool is_muxed = reporter->form == EDGE_FORM_STORED && rendition_has_video(reporter->name);
-    return reporter->is_split || is_muxed || !has_audio_tracks(c) ? "" : "split/";
+    return reporter->is_split || is_muxed || !edge_live_is_split(c) ? "" : "split/";
 }
 
 /* The rendition whose end a report of `r` names; NULL: none. A paused one resumes with the source's
@@ -68,29 +57,28 @@ static void add_report(const struct listing *l, const char *name,
         .uri = uri, .last_msn = last->msn, .last_part = last->n_parts - 1, .is_text = is_text};
 }
 
-static int add_texts(const struct edge *e, const struct listing *l)
+/* Reports are only hints, so a failure of the views omits these. */
+static void add_texts(const struct edge *e, const struct listing *l)
 {
     const struct lifecycle_channel *c = l->channel;
     const struct lifecycle_rendition *source = lifecycle_rendition_by_id(c, 0);
     struct edge_texts texts;
-    const int rc = edge_texts_live(e, c->name, c->since_ms, &texts);
-    if (rc != 0 || source == NULL) {
-        return rc;
+    if (source == NULL || edge_texts_live(e, c->name, c->since_ms, &texts) != 0) {
+        return;
     }
     for (unsigned i = 0; i < texts.languages.n; i++) {
         char name[EDGE_RENDITION_MAX + 1];
         (void)snprintf(name, sizeof(name), "%s%s", texts.prefix, texts.languages.tags[i]);
         add_report(l, name, source);
     }
-    return 0;
 }
 
-int edge_reports_list(const struct edge *e, const struct lifecycle_channel *c,
-                      const struct edge_reporter *reporter, struct edge_reports *ret_reports)
+void edge_reports_list(const struct edge *e, const struct lifecycle_channel *c,
+                       const struct edge_reporter *reporter, struct edge_reports *ret_reports)
 {
     ret_reports->n = 0;
     if (edge_form_is_for_tv(reporter->form)) {
-        return 0;
+        return;
     }
     const struct listing listing = {.channel = c,
                                     .reporter = reporter,
@@ -100,5 +88,5 @@ int edge_reports_list(const struct edge *e, const struct lifecycle_channel *c,
     for (unsigned i = 0; i < c->n_renditions; i++) {
         add_report(&listing, c->renditions[i]->name, c->renditions[i]);
     }
-    return add_texts(e, &listing);
+    add_texts(e, &listing);
 }

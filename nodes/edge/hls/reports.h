@@ -20,9 +20,8 @@ struct edge_reporter {
     bool is_split; /* it is in the folder split/ */
 };
 
-/* Reports the other playlists by the URLs that the master playlist gives them. Returns 0, or an
- * error of the views. */
-int edge_reports_list(const struct edge *e, const struct lifecycle_channel *c,
-                      const struct edge_reporter *reporter, struct edge_reports *ret_reports);
+/* Reports the other playlists by the URLs that the master playlist gives them. */
+void edge_reports_list(const struct edge *e, const struct lifecycle_channel *c,
+                       const struct edge_reporter *reporter, struct edge_reports *ret_reports);
 
 #endif

@@ -260,6 +260,11 @@ static const struct edge_variant *first_of_tracks(const struct edge_master *m)
     return has_others ? first : NULL;
 }
 
+bool edge_variants_are_split(const struct edge_master *m)
+{
+    return first_of_tracks(m) != NULL;
+}
+
 static struct playlist_variant *add_entry(struct entries *e, enum playlist_role role,
                                           const char *prefix, const char *name, enum edge_form form)
 {

@@ -23,5 +23,9 @@ struct edge_master {
 
 /* Sorts and shortens the list. */
 int edge_render_variants(struct edge_master *master, struct bytes *out);
+/* True if the list has several audio tracks, so that its video is named with `split_prefix`. */
+bool edge_variants_are_split(const struct edge_master *master);
+/* In master.c: the same for the live master playlist. */
+bool edge_live_is_split(const struct lifecycle_channel *c);
 
 #endif

@@ -433,6 +433,10 @@ static void reports__name_the_urls_of_a_master_playlist_with_audio_tracks(void *
     assert_has(get("split/source.m3u8", 200), "REPORT:URI=\"../audio1.m3u8\"");
     assert_has(get("source.m3u8", 200), "REPORT:URI=\"audio1.m3u8\"");
     assert_has(get("audio.m3u8", 200), "REPORT:URI=\"split/source.m3u8\"");
+    name_segments(0, 1, 7, 1000);
+    name_segments(2, 1, 7, 1000); /* the second track has ended */
+    assert_has(get("master.m3u8", 200), "\nsource.m3u8\n");
+    assert_has(get("audio.m3u8", 200), "REPORT:URI=\"source.m3u8\"");
 }
 
 static void recording__omits_further_sound_without_the_first_track(void **state)
