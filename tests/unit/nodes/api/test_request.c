@@ -379,7 +379,7 @@ static void deepest_json__fits_the_stack(void **state)
 
 /* --- Cancelling --- */
 
-static unsigned n_waits, cancelled_wait;
+static unsigned n_waits, cancelled_wait, n_stopped;
 static struct env_defer cancellation;
 static env_defer_cb cancel;
 
@@ -429,6 +429,7 @@ static void close_connection(struct env_defer *defer)
 static void stop_role(struct env_defer *defer)
 {
     (void)defer;
+    n_stopped += api.n_waiting;
     api.stopping = true;
     api_requests_cancel(&api);
 }
@@ -461,8 +462,11 @@ static void cancel_at_each_wait__leaks_nothing(void **state)
     assert_true(n_all >= 9);
     for (unsigned wait = 1; wait <= n_all; wait++) {
         assert_int_equal(cancel_at(wait, close_connection), WEIR_ECLOSED);
-        assert_int_equal(cancel_at(wait, stop_role), 503);
+        const unsigned n_before = n_stopped;
+        const int answered = cancel_at(wait, stop_role);
+        assert_int_equal(answered, n_stopped > n_before ? 503 : 200);
     }
+    assert_true(n_stopped >= 7); /* the list's slices may all run in the turn before the stop */
     cancelled_wait = 0;
     api_release(&api);
     api_lists_free(api.lists);
