@@ -1,6 +1,6 @@
 /* Jobs: tasks (nodes/runtime/task_queue.h) whose work is the handler of a request. The request has
- * no client, and an operator's rights. req->name is the task's channel. An answer before the handler
- * has returned is a failure, and the job runs again. Loop thread. */
+ * no client, and an operator's rights. req->name is the task's channel. An answer before the
+ * handler has returned is a failure, and the job runs again. Loop thread. */
 #ifndef NODES_API_JOBS_H
 #define NODES_API_JOBS_H
 

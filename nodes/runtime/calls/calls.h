@@ -35,7 +35,7 @@ int call_home(const struct node *node, const ProtobufCMessage *request, call_cb 
               struct call **handle);
 /* No callback runs after this. The request may still arrive. `*handle` may be NULL. */
 void call_cancel(struct call **handle);
-/* For a reply that must outlive its callback. Free it as an unpacked message. NULL: out of memory. */
+/* For a reply that must outlive its callback. The caller frees it. NULL: out of memory. */
 ProtobufCMessage *call_message_copy(const ProtobufCMessage *message);
 
 /* Calls a home of each partition, or all nodes including this one, a few at a time. `target` is the

@@ -30,7 +30,7 @@ struct json_field {
 /* These take a NULL text for null, or omit its field. */
 #define JSON_TEXT_OR_NULL(name, text) JSON_TAKE(name, json_text_or_null(text))
 #define JSON_TEXT_IF_ANY(name, text)  json_text_if_any(name, text)
-/* These omit the field of a NULL value, so they can't tell that from a failure. Prefer JSON_WHEN. */
+/* These omit the field of a NULL value, even if that is a failure. Prefer JSON_WHEN. */
 #define JSON_TAKE_IF_ANY(name, json)  json_take_if_any(name, json)
 #define JSON_SHARE_IF_ANY(name, json) json_take_if_any(name, json_incref(json))
 
