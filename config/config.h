@@ -233,7 +233,7 @@ struct config {
     uint32_t trash_keep_ms;      /* 0: no trash */
     char s3_url[CONFIG_URL_MAX], s3_folder[64], s3_region[64], s3_key[129], s3_secret[256];
     char s3_ca[CONFIG_PATH_MAX], s3_credentials[CONFIG_PATH_MAX];
-    uint32_t s3_after_ms, s3_timeout_ms;
+    uint32_t s3_after_ms, s3_timeout_ms, s3_scrub_ms;
     char backup_public_key[CONFIG_PATH_MAX]; /* "": backup.pub beside the configuration */
     uint32_t backup_keep_days, backup_interval_ms;
     struct config_address listen_irc, listen_ircs;

@@ -32,6 +32,7 @@ static const struct newer_option options[] = {
     {"oidc.scopes", RELEASE_0_6},
     {"oidc.unconfirmed_ms", RELEASE_0_6},
     {"s3.credentials", RELEASE_0_5},
+    {"s3.scrub_ms", RELEASE_0_6},
 };
 
 /* With its line end. */

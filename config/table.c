@@ -246,6 +246,8 @@ const struct option_spec option_table[] = {
      "Move a recording to the bucket this long after its end, ms."},
     {"s3.timeout_ms", OPTION_U32, AT(s3_timeout_ms), 100, 600000, "10000",
      "Timeout of a request to the bucket, ms, plus a second for each 250 KB."},
+    {"s3.scrub_ms", OPTION_U32, AT(s3_scrub_ms), 0, 86400000, "60000",
+     "Pause before each object that a node reads from the bucket to check it, ms. 0: never."},
     {"backup.public_key", OPTION_PATH, AT(backup_public_key), 0, CONFIG_PATH_MAX - 1, "",
      "File of the key that backups are encrypted to. Empty: backup.pub beside the configuration."},
     {"backup.keep_days", OPTION_U32, AT(backup_keep_days), 1, 36500, "14",

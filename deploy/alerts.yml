@@ -122,9 +122,17 @@ groups:
         labels: {severity: critical}
         annotations: {summary: "A replica has lost records that no connected replica has."}
       - alert: WeirDiskDamage
-        expr: sum without (files) (weir_disk_damage_total) > 0
+        expr: sum without (files) (weir_disk_damage_total{files!="bucket"}) > 0
         labels: {severity: warning}
         annotations: {summary: "A node has found damaged files. Its disk is probably failing."}
+      - alert: WeirBucketDamage
+        expr: weir_disk_damage_total{files="bucket"} > 0
+        labels: {severity: warning}
+        annotations: {summary: "The bucket has wrong or missing objects."}
+      - alert: WeirCopiesDisputed
+        expr: weir_broker_partitions_disputed > 0 or weir_views_disputed > 0
+        labels: {severity: critical}
+        annotations: {summary: "Replicas or views differ, and no majority says which is right."}
       - alert: WeirCopiesMissing
         expr: weir_copies_missing > 0
         for: 1h

@@ -114,6 +114,47 @@ static void ask_end(struct view_partition *p)
     }
 }
 
+/* It changes with each gap in the folded offsets. */
+static int64_t count_skipped(const struct view_partition *p)
+{
+    return p->next - (int64_t)p->folded_records;
+}
+
+static bool knows_end_of_gaps(const struct view_partition *p)
+{
+    return p->gaps.is_known && p->gaps.n_skipped == count_skipped(p);
+}
+
+bool consume_has_exact_state(const struct view_partition *p)
+{
+    return p->topic != VIEW_PRIVATE ||
+           (knows_end_of_gaps(p) && p->next >= p->gaps.end.high_watermark);
+}
+
+static void on_end_of_gaps(struct weir_offsets_req *req, int status)
+{
+    struct view_partition *p = req->data;
+    p->gaps.is_asked = false;
+    p->gaps.is_known = status == 0;
+    views_client_done(p->views);
+}
+
+/* The record that has replaced a missing one is below the leader's end. The local replica's end may
+ * be lower, and an earlier process may have passed gaps too. */
+static void ask_end_of_gaps(struct view_partition *p)
+{
+    if (p->topic != VIEW_PRIVATE || p->views->snapshots == NULL || p->gaps.is_asked ||
+        knows_end_of_gaps(p)) {
+        return;
+    }
+    p->gaps.is_known = false;
+    p->gaps.n_skipped = count_skipped(p);
+    p->gaps.end.data = p;
+    p->gaps.is_asked = weir_offsets(p->views->client, view_topic_names[p->topic], p->partition,
+                                    true, &p->gaps.end, on_end_of_gaps) == 0;
+    p->views->in_client += p->gaps.is_asked;
+}
+
 void consume_topic(struct views *views, enum view_topic topic)
 {
     for (uint32_t i = 0; i < views->view[topic].n_partitions; i++) {
@@ -122,6 +163,7 @@ void consume_topic(struct views *views, enum view_topic topic)
             continue;
         }
         ask_end(p);
+        ask_end_of_gaps(p);
         if (p->consumer == NULL && !p->loading && stop_wants_records(p) && !is_congested(views)) {
             consume_start_partition(p);
         }
@@ -194,6 +236,22 @@ void consume_stop(struct views *views)
     }
 }
 
+void consume_build_again(struct view_partition *p)
+{
+    struct error err = {0};
+    if (p->views->snapshots != NULL) {
+        snapshots_release_partition(p->views->snapshots, p);
+    }
+    consume_stop_partition(p);
+    p->hidden_below = p->next;
+    if (view_wipe(p, &err) != 0 || view_partition_load(p, &err) != 0) {
+        log_error("view_wipe_failed", "error=\"%s\"", err.text);
+        p->views->damaged = true;
+        return;
+    }
+    views_flush(p->views); /* or a crash would bring the wrong state back */
+}
+
 /* The log was replaced by a shorter one: the partition begins again. */
 static void partition_restart(struct view_partition *p)
 {
@@ -205,7 +263,7 @@ static void partition_restart(struct view_partition *p)
     if (view_wipe(p, &err) != 0) {
         log_error("view_wipe_failed", "error=\"%s\"", err.text);
     }
-    p->notified = 0;
+    p->notified = p->hidden_below = 0;
     stop_clear(p);
     p->views->damaged = true;
 }

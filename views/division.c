@@ -61,6 +61,7 @@ static void apply(struct view_partition *p, enum view_hold hold)
     }
     if (hold == VIEW_NOT_HELD) {
         stop_clear(p);
+        p->hidden_below = 0;
     }
     if (hold == VIEW_NOT_HELD && p->next > 0 && p->views->store != NULL && !p->views->damaged) {
         delete_state(p);

@@ -55,8 +55,9 @@ struct view_partition {
     uint32_t rules;       /* level of fold rules at `next` */
     int64_t results_from; /* lowest offset whose result is in the ring */
     struct view_result results[VIEW_RESULTS];
-    int64_t notified;    /* listeners have seen everything below; above `next` after a rebuild */
-    struct list waiting; /* struct view_submit, acknowledged, not yet folded here */
+    int64_t notified;     /* listeners have seen everything below; above `next` after a rebuild */
+    int64_t hidden_below; /* after consume_build_again: no reads before this offset; else 0 */
+    struct list waiting;  /* struct view_submit, acknowledged, not yet folded here */
     /* With a client */
     struct commit_pace pace;
     struct weir_consumer *consumer;
@@ -72,6 +73,11 @@ struct view_partition {
     bool loading;                          /* views/snapshot/load.h */
     uint64_t folded_records, folded_bytes; /* by this process */
     bool stalled;                          /* the next tick closes and reopens the consumer */
+    struct {
+        struct weir_offsets_req end; /* the leader's, after the last gap */
+        int64_t n_skipped;           /* offsets without a record, when it was asked */
+        bool is_asked, is_known;
+    } gaps; /* see consume_has_exact_state */
     struct stop_state stop;
 };
 
@@ -159,6 +165,8 @@ int view_read_begin(struct view_partition *p, struct fold_txn **ret_txn);
 int64_t view_screened_end(const struct view_partition *p);
 /* It is folded here. */
 bool view_is_held(const struct view_partition *p);
+/* It is being built again, and is still older than the state that it has replaced. */
+bool view_is_hidden(const struct view_partition *p);
 /* Asks the division about each partition of the topic. */
 void division_apply(struct views *views, enum view_topic topic);
 /* After a load: informs listeners and waiting requests. */
@@ -190,6 +198,11 @@ void consume_stop(struct views *views);
 /* Around the load of a snapshot. */
 void consume_stop_partition(struct view_partition *p);
 void consume_start_partition(struct view_partition *p);
+/* Deletes a wrong state. The partition then loads a snapshot, or folds its log. */
+void consume_build_again(struct view_partition *p);
+/* False: compaction may have removed a record below its offset in favour of one above. Nodes that
+ * read that record in time have another state here. */
+bool consume_has_exact_state(const struct view_partition *p);
 
 /* The partition's stored state is that behind a mark. */
 void snapshots_on_mark(struct snapshots *s, struct view_partition *p, int64_t mark_ms,

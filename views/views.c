@@ -213,12 +213,24 @@ int views_feed(struct views *views, enum view_topic topic, uint32_t partition,
     }
     (void)crash_site_set(outer);
     views->folding = false;
+    if (p->hidden_below != 0 && !view_is_hidden(p) && !views->damaged) {
+        view_partition_skipped(p);
+    }
     return rc;
+}
+
+bool view_is_hidden(const struct view_partition *p)
+{
+    return p->next < p->hidden_below;
 }
 
 void view_partition_skipped(struct view_partition *p)
 {
     p->views->view[p->topic].resets++;
+    if (view_is_hidden(p)) {
+        return; /* called again when listeners can read it */
+    }
+    p->hidden_below = 0;
     p->notified = MAX(p->notified, p->next);
     LIST_FOREACH_SAFE(it, next, &p->views->view[p->topic].listeners)
     {
@@ -293,7 +305,7 @@ bool view_needs_leader(const struct view_partition *p)
 
 static bool partition_caught_up(const struct views *views, const struct view_partition *p)
 {
-    if (p->loading || !view_is_held(p) || p->stop.is_stopped) {
+    if (p->loading || !view_is_held(p) || p->stop.is_stopped || view_is_hidden(p)) {
         return false;
     }
     bool confirmed =
@@ -383,7 +395,7 @@ int views_read_begin(struct views *views, enum view_topic topic, uint32_t partit
                      struct fold_txn **ret_txn)
 {
     struct view_partition *p = view_partition_get(views, topic, partition);
-    if (p == NULL || !view_is_held(p) || stop_forbids_reads(p)) {
+    if (p == NULL || !view_is_held(p) || stop_forbids_reads(p) || view_is_hidden(p)) {
         return WEIR_EUNAVAILABLE;
     }
     return view_read_begin(p, ret_txn);

@@ -121,6 +121,8 @@ const struct timing_row timing_table[TIMINGS] = {
     ROW(LOG_DECISION, PERIOD, 10000, 200, 10000,
         "A leader decides about retention and compaction at least so often. Each decision can add "
         "an entry to the log."),
+    ROW(LOG_COMPARISON, PERIOD, 3600000, 200, 3600000,
+        "The pause between two rounds in which a leader compares the replicas of its partitions."),
     ROW(FORMER_HOME, PERIOD, 10000, 1000, 20000,
         "A former home keeps folding for so long, so that its clients can move without a gap."),
     ROW(CAMERA_REST, PERIOD, 30000, 4000, 30000,

@@ -11,6 +11,7 @@
 #include "nodes/broker/broker_priv.h"
 #include "nodes/broker/cluster/packs.h"
 #include "nodes/broker/cluster/problems.h"
+#include "nodes/broker/compare/compare.h"
 #include "nodes/broker/kafka/server.h"
 #include "nodes/broker/scrub.h"
 
@@ -135,6 +136,9 @@ const char *replica_trouble(const struct replica *r)
     }
     if (r->failed[0] != '\0') {
         return r->failed;
+    }
+    if (replica_is_outvoted(r)) {
+        return "this replica differs from the others, and is being replaced";
     }
     if (r->foreign) {
         return "another shard of this node has the partition";
@@ -417,6 +421,8 @@ static void on_nothing_open(struct env_defer *defer)
 
 static void close_transport(struct broker *b)
 {
+    comparer_free(b->comparer);
+    b->comparer = NULL;
     env_timer_close(&b->sweep);
     turn_cancel(&b->sweep_turn);
     turn_cancel(&b->fold_turn);
@@ -467,7 +473,7 @@ void broker_close(struct broker *b, broker_close_cb cb, void *data)
         env_listener_close(b->listener);
         b->listener = NULL;
     }
-    b->parts_open = 1 + b->n_conns; /* this function's own */
+    b->parts_open = 1 + b->n_conns + b->n_hashes; /* this function's own */
     kafka_server_stop(b->kafka);
     coordinator_stop(b->coordinator);
     meta_requests_close(b);
@@ -540,6 +546,9 @@ static void metrics_init(struct broker *b)
     b->metrics.beyond_repair =
         metric_gauge("weir_broker_replicas_beyond_repair", shard,
                      "Replicas here that have lost entries which no connected replica has.");
+    b->metrics.disputed =
+        metric_gauge("weir_broker_partitions_disputed", shard,
+                     "Partitions led here whose replicas differ, without a majority for any.");
     b->metrics.inflight_bytes = metric_gauge("weir_broker_inflight_bytes", shard,
                                              "Bytes of batches that are not committed yet.");
     b->metrics.produce_us = metric_histogram(
@@ -671,7 +680,8 @@ static int start(struct broker *b, struct env *kafka_tls, struct error *err)
     }
     open_replicas(b);
     b->scrub = scrub_new(b);
-    if (b->scrub == NULL) {
+    b->comparer = comparer_new(b);
+    if (b->scrub == NULL || b->comparer == NULL) {
         return error_set(err, WEIR_ENOMEM, "no memory for scrubbing");
     }
     broker_sweep_start(b);

@@ -6,6 +6,7 @@
  *   turns.c               the clients' shares of the loop's time
  *   requests.c            the table of requests; status
  *   hash.c                hashes of entries
+ *   compare/              leaders compare their replicas
  *   metadata.c            nodes, topics and leaders for clients
  *   append.c, waiters.c   batches on their way to groups, and waiting readers; for both protocols
  *   produce.c             produce requests
@@ -104,10 +105,12 @@ struct replica {
     uint64_t discard_ns;         /* next try, if its folder could not be renamed */
     char failed[ERROR_TEXT_MAX]; /* "": healthy */
     int failed_code;
-    uint64_t reopen_ns;      /* next try to open it after it ran out of space */
-    struct group *leaving;   /* of a deleted topic, until its turn to close */
-    bool closing;            /* opens again if wanted */
-    bool uses_reserve;       /* accepts records below log.free_mib_min */
+    uint64_t reopen_ns;             /* next try to open it after it ran out of space */
+    struct group *leaving;          /* of a deleted topic, until its turn to close */
+    bool closing;                   /* opens again if wanted */
+    bool uses_reserve;              /* accepts records below log.free_mib_min */
+    bool is_disputed, was_outvoted; /* compare/ */
+    uint32_t resets_when_outvoted;
     struct list news_link;   /* its leader changed; clients are not notified yet */
     struct list settle_link; /* waits to be opened or closed */
     struct list active_link; /* topics/activity.h */
@@ -125,6 +128,8 @@ struct replica {
 struct broker {
     const struct config *config;
     struct scrub *scrub;
+    struct comparer *comparer;
+    unsigned n_hashes; /* hash.h: running ones */
     const struct config_node *self;
     struct bus *bus; /* NULL: this is the only shard */
     uint32_t shard, n_shards;
@@ -172,7 +177,7 @@ struct broker {
     struct turn sweep_turn, fold_turn;
     struct replica_census {
         uint32_t next; /* index of a replica */
-        int64_t leading, damaged, beyond_repair;
+        int64_t leading, damaged, beyond_repair, disputed;
     } census;
     unsigned n_feeding; /* replicas */
     struct env_defer notify_leaders, send_metadata;
@@ -192,7 +197,7 @@ struct broker {
     struct report_progress report;
     struct broker_sizes sizes;
     bool stopping;
-    unsigned parts_open; /* while stopping: connections and groups */
+    unsigned parts_open; /* while stopping: connections, groups and hashes */
     broker_close_cb closed;
     void *closed_data;
     struct env_defer last;
@@ -200,7 +205,7 @@ struct broker {
         struct metric *records, *bytes, *repeated, *refused, *invalid, *fetched_bytes, *connections,
             *leading, *disk_full, *failed_replicas, *damaged, *beyond_repair, *inflight_bytes,
             *topics_differing, *duplicate, *replaced, *displaced, *no_controller, *sync_delay_ms,
-            *disk_grade;
+            *disk_grade, *disputed;
         struct metric_histogram *produce_us;
     } metrics;
     char metric_labels[32]; /* names the shard, if there are several */

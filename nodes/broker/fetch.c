@@ -5,6 +5,7 @@
 
 #include "log/transactions/stable.h"
 #include "nodes/broker/broker_priv.h"
+#include "nodes/broker/compare/compare.h"
 
 static const char behind_text[] = "this replica is behind, or has no leader";
 
@@ -109,7 +110,7 @@ static void fetch_answer(struct fetch *f)
     struct bytes *out = broker_conn_out(c);
     struct error err = {0};
     struct log_offset next = LOG_OFFSET(f->offset);
-    if (r->group == NULL) {
+    if (r->group == NULL || replica_is_outvoted(r)) {
         fetch_fail(f, WEIR_EUNAVAILABLE, replica_trouble(r), NULL);
         return;
     }
@@ -234,7 +235,7 @@ static int check(const struct replica *r, const Weir__BrokerFetch *m, struct err
     if (r == NULL) {
         return error_set(err, WEIR_ENOTFOUND, "no such topic or partition");
     }
-    if (r->group == NULL) {
+    if (r->group == NULL || replica_is_outvoted(r)) {
         return error_set(err, WEIR_EUNAVAILABLE, "this replica can't be read: %s",
                          replica_trouble(r));
     }

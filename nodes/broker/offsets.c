@@ -7,6 +7,7 @@
 #include "log/records/time_search.h"
 #include "log/transactions/stable.h"
 #include "nodes/broker/broker_priv.h"
+#include "nodes/broker/compare/compare.h"
 #include "nodes/broker/transactions/pause.h"
 
 /* A request that waits for a majority, or searches. It keeps the connection's memory. */
@@ -210,7 +211,7 @@ int broker_handle_offsets(struct conn *c, const struct frame *frame, const Proto
     const Weir__BrokerOffsetsRequest *m = (const Weir__BrokerOffsetsRequest *)head;
     struct replica *r = broker_replica(c->broker, m->topic, m->partition);
     (void)err;
-    if (r == NULL || r->group == NULL) {
+    if (r == NULL || r->group == NULL || replica_is_outvoted(r)) {
         broker_conn_reply_error(c, frame->correlation,
                                 r == NULL ? WEIR_ENOTFOUND : WEIR_EUNAVAILABLE,
                                 r == NULL ? "no such topic or partition" : replica_trouble(r), r);

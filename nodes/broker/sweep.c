@@ -34,6 +34,7 @@ static void update_replica(struct replica *r, bool may_pack)
     b->census.leading += group_is_leader(r->group);
     b->census.damaged += group_damage(r->group, text, sizeof(text));
     b->census.beyond_repair += group_is_beyond_repair(r->group);
+    b->census.disputed += r->is_disputed;
     metric_set(r->lag, (int64_t)lag);
     metric_set(r->high_watermark, partition_high_watermark(p).v);
 }
@@ -52,6 +53,7 @@ static void update_replicas(struct broker *b)
     }
     metric_set(b->metrics.damaged, census->damaged);
     metric_set(b->metrics.beyond_repair, census->beyond_repair);
+    metric_set(b->metrics.disputed, census->disputed);
     metric_set(b->metrics.leading, census->leading);
     metric_set(b->metrics.inflight_bytes, (int64_t)b->inflight_bytes);
     *census = (struct replica_census){0};

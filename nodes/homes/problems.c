@@ -82,6 +82,39 @@ void problems_add_lost_records(struct problems *list, int64_t n_replicas)
     add(list, &p);
 }
 
+void problems_add_bucket_damage(struct problems *list, int64_t n_found, int64_t n_lost)
+{
+    struct problem p = {.kind = PROBLEM_DAMAGE, .subject = "bucket"};
+    (void)str_shorten(
+        p.text, sizeof(p.text),
+        "it has found wrong or missing objects in the bucket since its start (%" PRId64
+        " in all, %" PRId64 " without another copy); the log event "
+        "bucket_object_lost names those to copy back from a backup",
+        n_found, n_lost);
+    add(list, &p);
+}
+
+void problems_add_disputed_replicas(struct problems *list, int64_t n_partitions)
+{
+    struct problem p = {.kind = PROBLEM_DAMAGE, .is_failure = true, .subject = "disputed-log"};
+    (void)str_shorten(p.text, sizeof(p.text),
+                      "partitions whose replicas differ, without a majority: %" PRId64
+                      "; start missing nodes, or run `weir log verify` and replace the wrong node",
+                      n_partitions);
+    add(list, &p);
+}
+
+void problems_add_disputed_views(struct problems *list, int64_t n_partitions)
+{
+    struct problem p = {.kind = PROBLEM_DAMAGE, .is_failure = true, .subject = "disputed-views"};
+    (void)str_shorten(p.text, sizeof(p.text),
+                      "partitions whose views differ, without a majority: %" PRId64
+                      "; run `weir replay --verify`, stop the node that it names, and delete its "
+                      "folder views",
+                      n_partitions);
+    add(list, &p);
+}
+
 void problems_add_hasher(struct problems *list)
 {
     add(list, &(struct problem){PROBLEM_PROCESS, .is_failure = true, .subject = "hasher",

@@ -53,6 +53,9 @@ void problems_add_copies(struct problems *list, int64_t n_files);
 /* `files` is a damaged_files_name. */
 void problems_add_damage(struct problems *list, const char *files, int64_t n_found);
 void problems_add_lost_records(struct problems *list, int64_t n_replicas);
+void problems_add_bucket_damage(struct problems *list, int64_t n_found, int64_t n_lost);
+void problems_add_disputed_replicas(struct problems *list, int64_t n_partitions);
+void problems_add_disputed_views(struct problems *list, int64_t n_partitions);
 void problems_add_hasher(struct problems *list);
 void problems_add_fold(struct problems *list, const char *topic, uint32_t partition,
                        int64_t offset);

@@ -1,5 +1,6 @@
 #include "nodes/maintenance/snapshots.h"
 
+#include <assert.h>
 #include <sys/param.h>
 
 #include "clients/log/binding.h"
@@ -15,6 +16,25 @@ static uint32_t rank(void *data, enum view_topic topic, uint32_t partition, uint
     const struct node *node = data;
     uint32_t place = node_rank_in(node, topic, partition, turn);
     return place == NODE_RANK_NEVER ? SNAPSHOTS_NO_RANK : place;
+}
+
+static_assert(HOMES_LIST_MAX <= SNAPSHOTS_VOTERS_MAX, "every home has a vote");
+
+/* If several sets of homes fold the partition, the first one votes. */
+static void voters(void *data, enum view_topic topic, uint32_t partition,
+                   struct snapshots_voters *list)
+{
+    const struct node *node = data;
+    const uint32_t served =
+        views_topic_is_divided(topic) ? partition % homes_partitions(node->homes) : HOMES_DIRECTORY;
+    struct home_list others;
+    homes_route(node->homes, served, NULL, &others);
+    for (unsigned i = 0; i < others.n; i++) {
+        list->ids[list->n++] = others.at[i]->id;
+    }
+    if (homes_serves(node->homes, served)) {
+        list->ids[list->n++] = node->self->id;
+    }
 }
 
 static bool is_alone(void *data)
@@ -47,6 +67,7 @@ int node_snapshots_start(struct node *node, void **ret_state, struct error *err)
         .growth_bytes_min = (uint64_t)node->config->log_snapshot_mib << 20,
         .data = node,
         .rank = rank,
+        .voters = voters,
         .is_alone = is_alone,
         .is_tight = log_allowance_is_tight,
         .held_from = held_from,

@@ -11,6 +11,7 @@
 #include "nodes/runtime/children/child.h"
 #include "nodes/services/forwarding/isolation.h"
 #include "nodes/site/secrets/keyring.h"
+#include "views/snapshot/snapshots.h"
 #include "views/stop/stop.h"
 
 #define GRADE_HEALTHY 0 /* enum disk_grade */
@@ -179,15 +180,31 @@ static void add_copies_problem(struct problems *list)
     }
 }
 
-static void add_damage_problems(struct problems *list, const struct config *config)
+struct metric *condition_bucket_losses(void)
 {
-    const int64_t n_replicas = condition_of_log(config, "weir_broker_replicas_beyond_repair");
+    return metric_counter("weir_bucket_scrub_lost_total", "",
+                          "Wrong or missing objects in the bucket of which no node had a copy.");
+}
+
+static void add_damage_problems(struct problems *list, const struct node *node)
+{
+    const int64_t n_replicas = condition_of_log(node->config, "weir_broker_replicas_beyond_repair");
     if (n_replicas > 0) {
         problems_add_lost_records(list, n_replicas);
     }
+    const int64_t n_disputed = condition_of_log(node->config, "weir_broker_partitions_disputed");
+    if (n_disputed > 0) {
+        problems_add_disputed_replicas(list, n_disputed);
+    }
+    if (snapshots_disputed(node->views) > 0) {
+        problems_add_disputed_views(list, snapshots_disputed(node->views));
+    }
     for (enum damaged_files files = 0; files < DAMAGED_FILES_KINDS; files++) {
-        if (damage_counted(files) > 0) {
-            problems_add_damage(list, damaged_files_name(files), damage_counted(files));
+        const int64_t n_found = damage_counted(files);
+        if (n_found > 0 && files == DAMAGED_BUCKET) {
+            problems_add_bucket_damage(list, n_found, metric_value(condition_bucket_losses()));
+        } else if (n_found > 0) {
+            problems_add_damage(list, damaged_files_name(files), n_found);
         }
     }
 }
@@ -206,7 +223,7 @@ void condition_problems(const struct node *node, struct problems *list)
     if (child_keeps_failing(CHILD_HASHER)) {
         problems_add_hasher(list);
     }
-    add_damage_problems(list, node->config);
+    add_damage_problems(list, node);
     add_recovery(list, node->config);
 }
 

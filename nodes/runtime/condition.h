@@ -18,6 +18,8 @@ enum condition_gauge {
     CONDITION_GAUGES
 };
 struct metric *condition_gauge(enum condition_gauge which);
+/* The counter of objects in the bucket that the scrub could not repair. */
+struct metric *condition_bucket_losses(void);
 /* A gauge of the log role, over all shards; 0 without that role. */
 int64_t condition_of_log(const struct config *config, const char *name);
 /* What each local replica of `lifecycle` can still append on a full disk. UINT64_MAX: unknown. */

@@ -18,7 +18,8 @@ static void try_note(const uint8_t *data, size_t size)
     struct snapshot_note note;
     if (snapshot_note_decode(&record, &note) == 0) {
         int rc = snapshot_catalog_fold(&catalog, &note);
-        assert(rc == 0 && snapshot_is_for(note.snapshot.topic));
+        assert(rc == 0 && note.snapshot.topic < VIEW_TOPICS);
+        assert(snapshot_is_for(note.snapshot.topic) || note.step == SNAPSHOT_HASHED);
         snapshot_catalog_close(&catalog);
     }
 }

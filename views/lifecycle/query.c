@@ -13,8 +13,11 @@ const struct lifecycle_channel *lifecycle_live(struct views *views, const char *
     if (state == NULL || views_partitions(views, VIEW_LIFECYCLE) == 0) {
         return NULL;
     }
-    const struct lifecycle_channel *live =
-        lifecycle_find(state, views_partition(views, VIEW_LIFECYCLE, channel), channel);
+    const uint32_t partition = views_partition(views, VIEW_LIFECYCLE, channel);
+    if (views_partition_is_hidden(views, VIEW_LIFECYCLE, partition)) {
+        return NULL;
+    }
+    const struct lifecycle_channel *live = lifecycle_find(state, partition, channel);
     return fiber_lend(live, sizeof(*live));
 }
 
@@ -28,7 +31,8 @@ int lifecycle_live_each(struct views *views, lifecycle_live_cb cb, void *data)
     {
         struct lifecycle_channel *c = container_of(it, struct lifecycle_channel, link);
         bool own = c->partition == views_partition(views, VIEW_LIFECYCLE, c->name);
-        bool is_known = views_stop_of(views, VIEW_LIFECYCLE, c->partition) == NULL;
+        bool is_known = views_stop_of(views, VIEW_LIFECYCLE, c->partition) == NULL &&
+                        !views_partition_is_hidden(views, VIEW_LIFECYCLE, c->partition);
         int rc = own && is_known ? cb(data, c) : 0;
         if (rc != 0) {
             return rc;

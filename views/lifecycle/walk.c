@@ -79,6 +79,9 @@ static bool is_wanted(const struct walk *w, const struct table_media *media)
     if (w->selection.wants != NULL && !w->selection.wants(w->data, w->channel)) {
         return false;
     }
+    if (w->selection.in_bucket) {
+        return media->storage == FILES_MOVABLE && r->moved && (!r->deleted || r->n_clips > 0);
+    }
     if (media->storage == FILES_TEMPORARY) {
         return w->only_channel == NULL || (w->anywhere && r->broadcast.ended_ms != 0);
     }
@@ -93,6 +96,9 @@ static bool is_elsewhere(const struct walk *w, uint32_t rendition)
 {
     if (w->anywhere) {
         return false;
+    }
+    if (w->selection.in_bucket) {
+        return !recording_has_moved(&w->recording, rendition);
     }
     return recording_has_moved(&w->recording, rendition) ||
            (w->only_channel != NULL && ladder_is_unfinished(&w->recording, rendition));

@@ -5,7 +5,6 @@
 #include "base/backoff.h"
 #include "views/snapshot/priv.h"
 
-#define FIRST_MS_MAX         3600000 /* from the node's start to a partition's first snapshot */
 #define RECORD_BYTES_ASSUMED 200
 #define TIGHT_GROWTH_BYTES   (4U << 20U)
 #define NOTES_PER_ABANDON    4
@@ -40,6 +39,7 @@ void snapshots_on_mark(struct snapshots *s, struct view_partition *p, int64_t ma
                        uint32_t writer)
 {
     struct snapshot_partition *sp = snapshots_partition(s, p->topic, p->partition);
+    compare_on_mark(s, p);
     if (sp == NULL) {
         return;
     }
@@ -137,7 +137,7 @@ static bool has_aged(const struct snapshot_partition *sp, const struct snapshot 
     uint64_t every_ms = s->options.every_ms;
     uint64_t quiet_ms = (now_ns - MAX(sp->attempt.marked_ns, s->started_ns)) / SNAPSHOT_NS_PER_MS;
     if (last->offset == 0) {
-        return sp->attempt.offset != 0 || quiet_ms >= MIN(every_ms, FIRST_MS_MAX);
+        return sp->attempt.offset != 0 || quiet_ms >= MIN(every_ms, SNAPSHOT_FIRST_MS_MAX);
     }
     if (quiet_ms >= every_ms || !is_confirmed(sp)) {
         return true;

@@ -18,6 +18,10 @@ static void on_notes(void *data, struct weir_consumer *c, const struct batch_rec
             log_warn("snapshot_note_ignored", "offset=%lld", (long long)records[i].offset.v);
             continue;
         }
+        if (note.step == SNAPSHOT_HASHED) {
+            compare_on_note(s, &note);
+            continue;
+        }
         if (snapshot_catalog_fold(&s->catalog, &note) != 0) {
             s->consumer_failed = true;
             s->current = false;
@@ -128,13 +132,13 @@ void snapshots_put_note(struct snapshots *s, enum snapshot_step step, const stru
     put(s, SNAPSHOT_TOPIC, SNAPSHOT_CATALOG, key, &value);
 }
 
-void snapshots_put_mark(const struct snapshot_partition *sp)
+void snapshots_put_mark(struct snapshots *s, const struct view_partition *p)
 {
     Weir__ViewRules m = WEIR__VIEW_RULES__INIT;
     struct bytes value;
-    m.level = sp->view->rules;
-    m.snapshot_writer = sp->s->options.node_id;
+    m.level = p->rules;
+    m.snapshot_writer = s->options.node_id;
     bytes_init(&value, SNAPSHOT_NOTE_MAX);
     message_pack(&value, &m.base);
-    put(sp->s, view_topic_names[sp->view->topic], sp->view->partition, VIEW_RULES_KEY, &value);
+    put(s, view_topic_names[p->topic], p->partition, VIEW_RULES_KEY, &value);
 }

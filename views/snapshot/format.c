@@ -31,13 +31,15 @@ void snapshot_note_encode(const struct snapshot_note *note, char ret_key[SNAPSHO
     m.offset = s.offset;
     if (has_contents(note->step)) {
         m.mark_ms = s.mark_ms;
-        m.layout = s.layout;
         m.chunk_partition = s.chunk_partition;
         m.first_chunk = s.first_chunk;
         m.last_chunk = s.last_chunk;
         m.chunks = s.chunks;
         m.bytes = s.bytes;
         m.keys = s.keys;
+    }
+    if (has_contents(note->step) || note->step == SNAPSHOT_HASHED) {
+        m.layout = s.layout;
         m.hash = (ProtobufCBinaryData){sizeof(s.hash), s.hash};
     }
     (void)snprintf(ret_key, SNAPSHOT_KEY_SIZE, "%s-%u", m.topic, s.partition);
@@ -53,22 +55,30 @@ enum view_topic view_topic_named(const char *name)
     return (enum view_topic)topic;
 }
 
+static int read_hash(const Weir__SnapshotNote *m, struct snapshot *s)
+{
+    if (m->hash.len != sizeof(s->hash)) {
+        return WEIR_EPROTO;
+    }
+    s->layout = m->layout;
+    memcpy(s->hash, m->hash.data, sizeof(s->hash));
+    return 0;
+}
+
 static int read_contents(const Weir__SnapshotNote *m, struct snapshot *s)
 {
-    if (m->hash.len != sizeof(s->hash) || m->chunk_partition == SNAPSHOT_CATALOG ||
-        m->first_chunk < 0 || m->last_chunk < m->first_chunk || m->chunks == 0 || m->mark_ms < 0) {
+    if (m->chunk_partition == SNAPSHOT_CATALOG || m->first_chunk < 0 ||
+        m->last_chunk < m->first_chunk || m->chunks == 0 || m->mark_ms < 0) {
         return WEIR_EPROTO;
     }
     s->mark_ms = m->mark_ms;
-    s->layout = m->layout;
     s->chunk_partition = m->chunk_partition;
     s->first_chunk = m->first_chunk;
     s->last_chunk = m->last_chunk;
     s->chunks = m->chunks;
     s->bytes = m->bytes;
     s->keys = m->keys;
-    memcpy(s->hash, m->hash.data, sizeof(s->hash));
-    return 0;
+    return read_hash(m, s);
 }
 
 static int read_note(const Weir__SnapshotNote *m, struct snapshot_note *note)
@@ -81,9 +91,14 @@ static int read_note(const Weir__SnapshotNote *m, struct snapshot_note *note)
     note->snapshot.topic = view_topic_named(m->topic);
     note->snapshot.partition = m->partition;
     note->snapshot.offset = m->offset;
-    if (m->version == 0 || note->step < SNAPSHOT_WORKING || note->step > SNAPSHOT_DROPPED ||
-        !snapshot_is_for(note->snapshot.topic) || m->partition >= PARTITIONS_MAX ||
-        m->offset <= 0) {
+    if (m->version == 0 || note->step < SNAPSHOT_WORKING || note->step > SNAPSHOT_HASHED ||
+        note->snapshot.topic == VIEW_TOPICS || m->partition >= PARTITIONS_MAX || m->offset <= 0) {
+        return WEIR_EPROTO;
+    }
+    if (note->step == SNAPSHOT_HASHED) {
+        return read_hash(m, &note->snapshot);
+    }
+    if (!snapshot_is_for(note->snapshot.topic)) {
         return WEIR_EPROTO;
     }
     return has_contents(note->step) ? read_contents(m, &note->snapshot) : 0;

@@ -38,6 +38,7 @@ enum snapshot_step {
     SNAPSHOT_WRITTEN = 2,
     SNAPSHOT_CONFIRMED = 3,
     SNAPSHOT_DROPPED = 4,
+    SNAPSHOT_HASHED = 5, /* only with the newest level of fold rules, from 16 on */
 };
 
 /* The members are those of Weir__SnapshotNote. */

@@ -1,5 +1,5 @@
 /* Internals of views/snapshot/snapshots.h: follow.c (the catalog), attempts.c (marks), write.c,
- * check.c, recover.c (loading), trim.c. */
+ * check.c, recover.c (loading), trim.c, compare.c. */
 #ifndef VIEWS_SNAPSHOT_PRIV_H
 #define VIEWS_SNAPSHOT_PRIV_H
 
@@ -7,7 +7,8 @@
 #include "views/snapshot/pack.h"
 #include "views/snapshot/snapshots.h"
 
-#define SNAPSHOT_NS_PER_MS 1000000ull
+#define SNAPSHOT_NS_PER_MS    1000000ull
+#define SNAPSHOT_FIRST_MS_MAX 3600000 /* from the node's start to a partition's first mark */
 
 /* The newest mark of a partition, and what became of it. */
 struct attempt {
@@ -37,6 +38,8 @@ struct snapshot_partition {
 
 struct snapshot_write;
 struct snapshot_check;
+struct comparison;
+struct comparison_hashing;
 struct snapshots {
     struct views *views;
     struct env *env;
@@ -57,10 +60,12 @@ struct snapshots {
     struct snapshot_partition *partitions[VIEW_TOPICS]; /* NULL: not known yet */
     struct snapshot_write *write;                       /* NULL: none runs */
     struct snapshot_check *check;
+    struct comparison *comparisons[VIEW_TOPICS]; /* by partition; NULL: not known yet */
+    struct comparison_hashing *hashing;          /* NULL: none runs */
     unsigned n_recoveries;
     uint64_t trimmed_ns;
     struct {
-        struct metric *written, *confirmed, *different, *loaded, *age;
+        struct metric *written, *confirmed, *different, *loaded, *age, *disputed;
     } metrics;
 };
 
@@ -76,7 +81,7 @@ void follow_tick(struct snapshots *s);
 void follow_stop(struct snapshots *s);
 /* Both ignore the outcome: a lost record ends an attempt, and another one follows. */
 void snapshots_put_note(struct snapshots *s, enum snapshot_step step, const struct snapshot *of);
-void snapshots_put_mark(const struct snapshot_partition *sp);
+void snapshots_put_mark(struct snapshots *s, const struct view_partition *p);
 
 /* attempts.c */
 void attempts_tick(struct snapshots *s);
@@ -100,6 +105,14 @@ void check_stop(struct snapshots *s);
 /* recover.c */
 void recover_tick(struct snapshot_partition *sp);
 void recover_stop(struct snapshot_partition *sp);
+
+/* compare.c */
+void compare_on_mark(struct snapshots *s, struct view_partition *p);
+void compare_on_note(struct snapshots *s, const struct snapshot_note *note);
+void compare_tick(struct snapshots *s);
+/* The partition's state is about to be replaced, so its hash no longer counts. */
+void compare_release(struct snapshots *s, const struct view_partition *p);
+void compare_release_all(struct snapshots *s);
 
 /* trim.c */
 void trim_tick(struct snapshots *s);

@@ -50,6 +50,7 @@ static int on_chunk(void *data, const uint8_t *chunk, size_t len, struct error *
         }
         consume_stop_partition(p);
         attempt_release(r->sp);
+        compare_release(r->sp->s, p);
         int rc = snapshot_load_begin(p->views, &r->fetch.snapshot, &r->loader, err);
         if (rc != 0) {
             return rc;

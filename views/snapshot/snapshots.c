@@ -75,6 +75,7 @@ static void on_timer(struct env_timer *timer)
     if (s->views->store == NULL || s->views->damaged) {
         return;
     }
+    compare_tick(s);
     attempts_tick(s);
     if (!s->current) {
         return;
@@ -109,6 +110,8 @@ static void metrics_init(struct snapshots *s)
         metric_counter("weir_snapshots_loaded_total", "", "Snapshots loaded into the views.");
     s->metrics.age = metric_gauge("weir_snapshot_age_seconds", "",
                                   "Longest time since a partition's last confirmed snapshot.");
+    s->metrics.disputed = metric_gauge(
+        "weir_views_disputed", "", "Partitions whose views differ, without a majority for any.");
 }
 
 int snapshots_start(struct views *views, const struct snapshots_options *options,
@@ -137,6 +140,7 @@ void snapshots_release_store(struct snapshots *s)
 {
     write_stop(s);
     check_stop(s);
+    compare_release_all(s);
     for (struct snapshot_partition *sp = NULL; (sp = snapshots_next(s, sp)) != NULL;) {
         attempt_release(sp);
         recover_stop(sp);
@@ -147,6 +151,7 @@ void snapshots_release_store(struct snapshots *s)
 void snapshots_release_partition(struct snapshots *s, const struct view_partition *p)
 {
     struct snapshot_partition *sp = snapshots_partition(s, p->topic, p->partition);
+    compare_release(s, p);
     if (sp != NULL) {
         write_stop(s);
         check_stop(s);
@@ -154,6 +159,12 @@ void snapshots_release_partition(struct snapshots *s, const struct view_partitio
         recover_stop(sp);
         *sp = (struct snapshot_partition){.s = s, .view = sp->view};
     }
+}
+
+int64_t snapshots_disputed(const struct views *views)
+{
+    const struct snapshots *s = views != NULL ? views->snapshots : NULL;
+    return s != NULL ? metric_value(s->metrics.disputed) : 0;
 }
 
 void snapshots_stop(struct snapshots *s)
@@ -164,6 +175,7 @@ void snapshots_stop(struct snapshots *s)
     snapshot_catalog_close(&s->catalog);
     for (unsigned t = 0; t < VIEW_TOPICS; t++) {
         free(s->partitions[t]);
+        free(s->comparisons[t]);
     }
     follow_stop(s);
 }

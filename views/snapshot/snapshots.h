@@ -6,6 +6,8 @@
  *   3. Another node reads them, and compares them with its pinned state: CONFIRMED.
  *   4. Nodes ask the partition's leader to trim its log, up to the older confirmed snapshot.
  *
+ * At each mark, the nodes also compare the hashes of their states (compare.c).
+ *
  * A view that is empty, far behind or before the log's start loads the newest snapshot. Reading and
  * compressing run on other threads. Front loop. */
 #ifndef VIEWS_SNAPSHOT_SNAPSHOTS_H
@@ -13,9 +15,15 @@
 
 #include "views/snapshot/catalog.h"
 
-#define SNAPSHOTS_NO_RANK UINT32_MAX /* the node writes none of the partition, and checks last */
+#define SNAPSHOTS_NO_RANK    UINT32_MAX /* the node writes none of the partition, and checks last */
+#define SNAPSHOTS_VOTERS_MAX 16
 
 struct snapshots;
+
+struct snapshots_voters {
+    uint32_t ids[SNAPSHOTS_VOTERS_MAX];
+    unsigned n;
+};
 
 struct snapshots_options {
     uint32_t node_id;
@@ -25,6 +33,9 @@ struct snapshots_options {
     /* This node's place among the nodes that hold the partition, from 0. `turn` rotates the order.
      */
     uint32_t (*rank)(void *data, enum view_topic topic, uint32_t partition, uint64_t turn);
+    /* Adds the nodes whose hashes decide which state is right, also those that are down. */
+    void (*voters)(void *data, enum view_topic topic, uint32_t partition,
+                   struct snapshots_voters *voters);
     /* True: no other node has views, so this one confirms its own snapshots. */
     bool (*is_alone)(void *data);
     /* True: the disk is nearly full, so `lifecycle` needs snapshots sooner, to be trimmed. */
@@ -37,5 +48,7 @@ struct snapshots_options {
 int snapshots_start(struct views *views, const struct snapshots_options *options,
                     struct snapshots **ret_snapshots, struct error *err);
 void snapshots_stop(struct snapshots *s);
+/* The partitions whose homes have different states, and no majority for any. Accepts NULL. */
+int64_t snapshots_disputed(const struct views *views);
 
 #endif

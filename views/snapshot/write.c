@@ -162,7 +162,7 @@ void write_begin(struct snapshot_partition *sp)
     w->produce.data = w;
     bytes_init(&w->chunk, CHUNK_BYTES_MAX);
     s->write = w;
-    snapshots_put_mark(sp);
+    snapshots_put_mark(s, sp->view);
 }
 
 void write_tick(struct snapshots *s)

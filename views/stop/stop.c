@@ -62,8 +62,14 @@ bool stop_forbids_reads(const struct view_partition *p)
 
 bool views_can_read(const struct views *views, enum view_topic topic, uint32_t partition)
 {
-    return views_hold(views, topic, partition) &&
-           !stop_forbids_reads(view_partition_get(views, topic, partition));
+    const struct view_partition *p = view_partition_get(views, topic, partition);
+    return p != NULL && view_is_held(p) && !stop_forbids_reads(p) && !view_is_hidden(p);
+}
+
+bool views_partition_is_hidden(const struct views *views, enum view_topic topic, uint32_t partition)
+{
+    const struct view_partition *p = view_partition_get(views, topic, partition);
+    return p != NULL && view_is_hidden(p);
 }
 
 static bool may_fold(const struct view_partition *p)

@@ -36,6 +36,10 @@ const struct view_stop *views_next_stop(const struct views *views,
  * `lifecycle` becomes readable again, listeners get `skipped`. */
 bool views_can_read(const struct views *views, enum view_topic topic, uint32_t partition);
 
+/* It has replaced a wrong state, and is still older than that. It must not be read. */
+bool views_partition_is_hidden(const struct views *views, enum view_topic topic,
+                               uint32_t partition);
+
 /* True for the request by which a stopped partition asks whether its stop is local. */
 bool views_submit_seeks_running(const struct view_submit *req);
 

@@ -7,6 +7,7 @@
 #include "consensus/slow_disk.h"
 #include "nodes/broker/broker_priv.h"
 #include "nodes/broker/cluster/disk_speed.h"
+#include "nodes/broker/compare/compare.h"
 #include "proto/meta.pb-c.h"
 
 #define REPORT_NS         500000000u
@@ -299,6 +300,9 @@ static int on_receive(void *data, uint32_t peer_id, uint16_t type, const void *b
     } else if ((type == REPORT_META_ASK && !meta_queue_take(b, peer_id, body, len)) ||
                (type == REPORT_META_ANSWER && !meta_request_answered(b, body, len)) ||
                (type == REPORT_BOUNDS && !bounds_take_from_peer(b, body, len)) ||
+               (type == REPORT_COMPARE_QUESTION && !compare_take_question(b, peer_id, body, len)) ||
+               (type == REPORT_COMPARE_ANSWER && !compare_take_answer(b, peer_id, body, len)) ||
+               (type == REPORT_COMPARE_VERDICT && !compare_take_verdict(b, peer_id, body, len)) ||
                (type == REPORT_LEADERS && !leaders_take(b, peer_id, body, len))) {
         return error_set(err, WEIR_EPROTO, "malformed message of type %u", type);
     }

@@ -35,6 +35,9 @@ enum report_message {
     REPORT_META_ANSWER = 68,
     REPORT_LEADERS = 69,
     REPORT_BOUNDS = 90,
+    REPORT_COMPARE_QUESTION = 91,
+    REPORT_COMPARE_ANSWER = 92,
+    REPORT_COMPARE_VERDICT = 93,
 };
 
 int report_open(struct broker *b, struct error *err);

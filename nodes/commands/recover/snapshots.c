@@ -61,8 +61,9 @@ static bool is_in_source(const struct survivors *s, const struct snapshot *snaps
 bool recover_keeps_note(const struct survivors *s, const struct batch_record *record)
 {
     struct snapshot_note note;
-    return snapshot_note_decode(record, &note) == 0 && is_in_source(s, &note.snapshot) &&
-           has_chunks(s, &note);
+    /* A log that has lost records gives other hashes. */
+    return snapshot_note_decode(record, &note) == 0 && note.step != SNAPSHOT_HASHED &&
+           is_in_source(s, &note.snapshot) && has_chunks(s, &note);
 }
 
 struct plan {

@@ -141,7 +141,7 @@ static int open_parts(struct copies *c, struct error *err)
         .method = "GET", .path = "/internal/copies", .handler = get_copies, .data = c};
     if (env_timer_init(c->node->env, &c->timer) != 0 || round_open(c, &c->scan, ROUND_SCAN) != 0 ||
         round_open(c, &c->scrub, ROUND_SCRUB) != 0 ||
-        round_open(c, &c->handover, ROUND_HANDOVER) != 0) {
+        round_open(c, &c->handover, ROUND_HANDOVER) != 0 || bucket_scrub_open(c) != 0) {
         return error_set(err, WEIR_ENOMEM, "copies: out of memory");
     }
     int rc = marks_load(c, err);
@@ -158,6 +158,7 @@ static void close_parts(struct copies *c)
     round_close(&c->scan);
     round_close(&c->scrub);
     round_close(&c->handover);
+    bucket_scrub_close(c);
 }
 
 int copies_start(struct node *node, struct copies **ret_copies, struct error *err)

@@ -9,6 +9,8 @@
  * - the scrub reads at media.scrub_mib_s and checks every CRC, an hour apart;
  * - the handover empties a partition of which this node is no home any more.
  *
+ * A much slower scrub reads the recordings in the bucket (bucket_scrub.c).
+ *
  * A home that has been down for media.lost_ms is not counted: the others replace it.
  * GET /internal/copies reports the progress; docs/reference/media.md has the overview.
  * Front loop only. */

@@ -163,6 +163,13 @@ struct sweep {
 /* Erases all folders of the round's share, then calls round_end. */
 void sweep_start(struct round *r);
 
+/* --- bucket_scrub.c --- */
+
+/* WEIR_ENOMEM. */
+int bucket_scrub_open(struct copies *c);
+/* Also if it was not opened. It does not wait for a request in flight. */
+void bucket_scrub_close(struct copies *c);
+
 /* --- round.c --- */
 
 struct round {
@@ -208,6 +215,7 @@ struct copies {
     const struct config *config;
     struct env_timer timer;
     struct round scan, scrub, handover;
+    struct bucket_scrub *bucket_scrub;
     struct late late;
     struct sweep sweep;
     struct marks marks;

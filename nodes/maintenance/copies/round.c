@@ -139,7 +139,8 @@ static bool is_in_share(void *data, const char *channel)
 static int walk_share(struct round *r)
 {
     const struct node *node = r->copies->node;
-    const struct lifecycle_selection selection = {is_in_share, r->kind == ROUND_HANDOVER};
+    const struct lifecycle_selection selection = {.wants = is_in_share,
+                                                  .with_optional = r->kind == ROUND_HANDOVER};
     struct home_list targets;
     homes_targets(node->homes, r->share->partition, &targets);
     home_media_group(node, &targets, &r->group);

@@ -90,6 +90,7 @@ test('a node with an empty disk, or without its views, loads snapshots', async (
     assert.equal((await chat.send('am I still banned?')).code, 'banned');
     await chat.close();
   }
+  await cluster.cli('cluster', 'balance', '--wait'); // the next test needs its votes
 });
 
 test('a running node that has missed records corrects its rooms and its search', async () => {

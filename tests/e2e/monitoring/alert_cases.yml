@@ -213,6 +213,25 @@ tests:
         exp_samples: [{labels: '{alertname="WeirDiskDamage",job="bad"}', value: 1}]
   - interval: 1m
     input_series:
+      - {series: 'weir_disk_damage_total{job="bad",files="bucket"}', values: 1+0x30}
+      - {series: 'weir_disk_damage_total{job="good",files="bucket"}', values: 0+0x30}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="WeirBucketDamage",job="bad"}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'weir_broker_partitions_disputed{job="log"}', values: 1+0x30}
+      - {series: 'weir_views_disputed{job="views"}', values: 1+0x30}
+      - {series: 'weir_views_disputed{job="good"}', values: 1+0x15 0+0x15}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 25m
+        exp_samples:
+          - {labels: '{alertname="WeirCopiesDisputed",job="log"}', value: 1}
+          - {labels: '{alertname="WeirCopiesDisputed",job="views"}', value: 1}
+  - interval: 1m
+    input_series:
       - {series: 'weir_copies_missing{job="bad"}', values: 3+0x130}
       - {series: 'weir_copies_missing{job="good"}', values: 0+0x90 3+0x40}
     promql_expr_test:

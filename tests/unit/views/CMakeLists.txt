@@ -74,6 +74,7 @@ weir_test(views_migrate SOURCES test_migrate.c feed.c DEPS ${views_deps}
   LIBS -Wl,--wrap=view_cursor_step,--wrap=view_store_put,--wrap=view_store_delete)
 weir_test(views_snapshot SOURCES snapshot/test_snapshot.c feed.c DEPS ${views_deps}
   LIBS -Wl,--wrap=malloc -Wl,--wrap=calloc -Wl,--wrap=realloc)
+weir_test(views_ballots SOURCES snapshot/test_ballots.c DEPS ${views_deps})
 weir_fuzz(snapshot SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/snapshot.c DEPS ${views_deps})
 weir_test(views_erasure SOURCES chat/test_erasure.c feed.c DEPS ${views_deps}
   LIBS -Wl,--wrap=fold_read,--wrap=fold_put,--wrap=fold_delete,--wrap=fold_alloc

@@ -69,6 +69,7 @@ weir_test(space SOURCES test_space.c LIBS log_harness DEPS nodes/broker consensu
 weir_test(compacted_folds SOURCES test_compacted_folds.c LIBS log_harness
   DEPS nodes/broker log proto config base)
 weir_test(activity SOURCES test_activity.c DEPS nodes/broker consensus proto log config base)
+weir_test(range_verdict SOURCES test_range_verdict.c DEPS nodes/broker log base)
 weir_test(in_sync SOURCES test_in_sync.c DEPS nodes/broker consensus proto log config base)
 weir_test(reconcile SOURCES test_reconcile.c DEPS nodes/broker consensus proto log config base)
 weir_fuzz(cluster_file SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/cluster_file.c DEPS nodes/broker log proto config base)

@@ -260,6 +260,50 @@ static void golden__still_loads(void **state)
     assert_int_equal(accounts_user(copy.views, "user0", &user), 0);
 }
 
+/* --- Comparisons --- */
+
+static void wrong_view__is_not_read_until_it_is_as_new_again(void **state)
+{
+    struct account_user user;
+    (void)state;
+    fill_source(1);
+    pack(4096);
+    feed_rules(&copy, VIEW_ACCOUNTS, VIEW_RULES_9);
+    create_user(&copy, 7);
+    create_user(&copy, 8);
+    create_user(&copy, 9);
+    consume_build_again(view_partition_get(copy.views, VIEW_ACCOUNTS, 0));
+    assert_copy_is_empty();
+    assert_int_equal(load(CHUNKS_MAX), 0);
+    copy.next[VIEW_ACCOUNTS] = snapshot.offset;
+    for (unsigned i = 0; i < 2; i++) {
+        assert_int_equal(accounts_user(copy.views, "user0", &user), WEIR_EUNAVAILABLE);
+        assert_false(views_partition_caught_up(copy.views, VIEW_ACCOUNTS, 0));
+        assert_int_equal(n_skips, 0);
+        feed_rules(&copy, VIEW_ACCOUNTS, VIEW_RULES_9);
+    }
+    assert_int_equal(accounts_user(copy.views, "user0", &user), 0);
+    assert_int_equal(n_skips, 1);
+}
+
+static void private_view__is_not_compared_until_it_has_passed_the_end_after_a_gap(void **state)
+{
+    (void)state;
+    feed_close(&copy);
+    feed_open_topics(&copy, (const uint32_t[VIEW_TOPICS]){[VIEW_PRIVATE] = 1});
+    struct view_partition *p = view_partition_get(copy.views, VIEW_PRIVATE, 0);
+    feed_rules(&copy, VIEW_PRIVATE, VIEW_RULES_9);
+    assert_false(consume_has_exact_state(p));
+    p->gaps.is_known = true; /* the leader's answer */
+    p->gaps.end.high_watermark = 2;
+    assert_false(consume_has_exact_state(p));
+    feed_rules(&copy, VIEW_PRIVATE, VIEW_RULES_9);
+    assert_true(consume_has_exact_state(p));
+    copy.next[VIEW_PRIVATE]++;
+    feed_rules(&copy, VIEW_PRIVATE, VIEW_RULES_9);
+    assert_false(consume_has_exact_state(p));
+}
+
 /* --- The catalog --- */
 
 static void note(struct snapshot_catalog *catalog, enum snapshot_step step, enum view_topic topic,
@@ -329,6 +373,8 @@ int main(void)
         TEST(unfinished_load__is_not_read_and_is_deleted_at_the_next_start),
         TEST(pack_and_load__survive_every_failed_allocation),
         TEST(golden__still_loads),
+        TEST(wrong_view__is_not_read_until_it_is_as_new_again),
+        TEST(private_view__is_not_compared_until_it_has_passed_the_end_after_a_gap),
         cmocka_unit_test(catalog__finds_snapshots_that_keep_too_many_replaced_ones),
         cmocka_unit_test(catalog__allows_trimming_up_to_the_older_confirmed_snapshot),
     };
