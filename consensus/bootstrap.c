@@ -137,20 +137,27 @@ static void note_if_alone(struct group *g)
 }
 
 /* A sole voter has promised nothing to others, and no leader could welcome it. With all its entries
- * it continues. Guard 10 then raises its term above that of the last entry. */
+ * it continues. Guard 10 then raises its term above that of the last entry.
+ *
+ * Only the others store the mark. After a crash, it would look as if entries were lost. */
 static int continue_if_sole_voter(struct group *g, struct error *err)
 {
     struct raft_configuration c;
-    const bool may_continue = g->lost_only_votes && g->n_peers == 0 && storage_last(g) > 0;
-    g->lost_only_votes = false;
-    if (!may_continue) {
+    if (!g->lost_only_votes) {
         return 0;
+    }
+    g->lost_only_votes = false;
+    if (g->n_peers > 0 || storage_last(g) == 0) {
+        return storage_save_meta(g, err);
     }
     const bool is_alone = is_only_member(g, &c);
     const int rv = is_alone ? storage_begin_as_snapshot(g, &c, err) : 0;
     raft_configuration_close(&c);
-    if (rv != 0 || !is_alone) {
+    if (rv != 0) {
         return rv;
+    }
+    if (!is_alone) {
+        return storage_save_meta(g, err);
     }
     log_warn("raft_sole_voter_continues", "group=%u last=%llu", g->options.id,
              (unsigned long long)storage_last(g));

@@ -18,6 +18,9 @@ static int open_votes(struct group *g, const struct partition_meta *meta, struct
         g->term == 0 && g->votes.term == 0) {
         state = VOTES_NONE; /* like an empty disk, which may still found a new group */
     }
+    if (!meta->votes_shared && g->term > g->votes.term) {
+        vote_log_clear_progress(&g->votes); /* a recovery has written this log, with new indexes */
+    }
     bool newer = g->votes.term > g->term || (g->votes.term == g->term && g->votes.vote != 0);
     if (state == VOTES_KNOWN && (newer || (meta->votes_shared && g->votes.term == g->term))) {
         g->term = g->votes.term;
@@ -38,7 +41,7 @@ static int open_votes(struct group *g, const struct partition_meta *meta, struct
     g->term_durable = g->term;
     g->votes_shared = true;
     g->recovering = true;
-    return storage_save_meta(g, err);
+    return g->lost_only_votes ? 0 : storage_save_meta(g, err); /* see continue_if_sole_voter */
 }
 
 /* The vote log is outside the replica's folder, so it notices a folder that has gone back. */

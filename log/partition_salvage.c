@@ -1,6 +1,7 @@
 /* Salvage of damage without a known end (log/damage.h). The order: copies for an analysis, then the
  * flag in the metadata, durably, then the mark, then the files. After a crash in between, the
- * replica is marked as amnesiac already, or the same damage is found again. */
+ * replica is marked as amnesiac already, or the same damage is found again. If only the metadata is
+ * lost, the flag is set in memory, and its owner decides whether to store it. */
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
@@ -73,7 +74,12 @@ static int salvage_meta(struct partition *p, const struct recovery *rec, struct 
     }
     uint64_t term = last_term(p), last = p->n_segments > 0 ? last_index_of(p) : 0;
     *m = p->meta;
-    m->counter = (m->counter > p->mark.meta_counter ? m->counter : p->mark.meta_counter) + 1;
+    /* Above that of the file, so the mark shows the loss until the next write. That write then goes
+     * to the slot that is not valid. */
+    m->counter += 2;
+    if (m->counter <= p->mark.meta_counter) {
+        m->counter += (p->mark.meta_counter - m->counter) / 2 * 2 + 2;
+    }
     m->recovering = true;
     m->term.v = term > m->term.v ? term : m->term.v;
     m->vote = rec->lost_meta ? 0 : m->vote;
@@ -83,8 +89,8 @@ static int salvage_meta(struct partition *p, const struct recovery *rec, struct 
         m->config_len = 0;
     }
     int rc = env_file_allocate(p->meta_file, META_FILE_SIZE, err);
-    rc = rc == 0 ? meta_write(p, m, err) : rc;
-    if (rc == 0 && rec->lost_end) { /* the loss of one slot must not hide that */
+    /* Both slots, because the loss of one must not hide that entries are lost. */
+    for (unsigned i = 0; rc == 0 && !p->has_all_entries && i < 2; i++) {
         m->counter++;
         rc = meta_write(p, m, err);
     }

@@ -290,13 +290,25 @@ static void start_or_keep(struct env *env, struct env_file *file, const char *pa
     list_push_back(&n->stuck, &io->link);
 }
 
+static const struct cluster_node *syncing; /* any node, because a file does not name its own */
+
+static int watch_sync(struct env_file *file, struct error *err)
+{
+    if (syncing->cluster->before_sync != NULL) {
+        syncing->cluster->before_sync();
+    }
+    return syncing->ops_below->file_sync(file, err);
+}
+
 static void take_clock_and_disk(struct cluster_node *n)
 {
+    syncing = n;
     n->ops_below = n->env->ops;
     n->ops = *n->ops_below;
     n->ops.now_ns = node_now_ns;
     n->ops.wall_ms = node_wall_ms;
     n->ops.io_start = start_or_keep;
+    n->ops.file_sync = watch_sync;
     n->env->ops = &n->ops;
     n->disk_stuck = false;
     n->disk_sticks = NULL;

@@ -50,6 +50,7 @@ struct cluster {
     bool own_clocks;
     int64_t ahead_ms[CLUSTER_NODES + 1];
     struct cluster_clock clocks[CLUSTER_NODES + 1];
+    void (*before_sync)(void); /* of each synchronous one; may be NULL */
     bool may_sleep, on_demand;
     bool compact;
     uint64_t compact_after_ms, compact_within_ms;

@@ -315,6 +315,47 @@ static void sole_voter__continues_without_its_meta_or_its_votes(void **state)
     cluster_propose_many(&c, 20, 10, 100);
 }
 
+static unsigned n_images;
+
+/* What a kill at this moment would leave. */
+static void keep_image(void)
+{
+    char command[128];
+    (void)snprintf(command, sizeof(command), "mkdir image.%u && cp -a 1 votes.1 image.%u", n_images,
+                   n_images);
+    run_in_dir(command);
+    n_images++;
+}
+
+static void sole_voter__continues_after_a_kill_during_such_a_start(void **state)
+{
+    (void)state;
+    static const char *const faults[] = {"rm 1/meta", "rm -r votes.1", "rm -r 1/meta votes.1"};
+    c.n_founders = 1;
+    assert_int_equal(cluster_start(&c, 1, &err), 0);
+    for (unsigned i = 0; i < 3; i++) {
+        cluster_propose_many(&c, 20, 10, 100);
+        const uint64_t last = partition_last_index(group_partition(c.nodes[1].group)).v;
+        const unsigned first_image = n_images;
+        cluster_stop(&c, 1);
+        run_in_dir(faults[i]);
+        c.before_sync = keep_image;
+        assert_int_equal(cluster_start(&c, 1, &err), 0);
+        c.before_sync = NULL;
+        assert_true(n_images > first_image);
+        for (unsigned k = first_image; k < n_images; k++) {
+            char command[128];
+            cluster_stop(&c, 1);
+            (void)snprintf(command, sizeof(command), "rm -r 1 votes.1 && mv image.%u/* .", k);
+            run_in_dir(command);
+            assert_int_equal(cluster_start(&c, 1, &err), 0);
+            assert_false(group_recovering(c.nodes[1].group));
+            assert_int_equal(cluster_await_leader(&c), 1);
+            assert_true(partition_last_index(group_partition(c.nodes[1].group)).v >= last);
+        }
+    }
+}
+
 static void sole_voter__waits_without_the_end_of_its_log(void **state)
 {
     (void)state;
@@ -397,6 +438,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
         TEST(sole_voter__continues_without_its_meta_or_its_votes),
+        TEST(sole_voter__continues_after_a_kill_during_such_a_start),
         TEST(sole_voter__waits_without_the_end_of_its_log),
         TEST(sole_voter__does_not_begin_again_without_its_folder),
         TEST(folder_from_a_backup__is_amnesiac_and_rejoins_with_an_empty_log),
