@@ -22,6 +22,7 @@
 #include "base/metrics.h"
 #include "base/text/strbuf.h"
 #include "consensus/bootstrap.h"
+#include "consensus/outage.h"
 #include "log/damage.h"
 #include "log/transactions/stable.h"
 
@@ -466,20 +467,39 @@ void repair_asked(struct group *g, struct group_peer *from, const struct peer_re
 /* --- Status --- */
 
 /* It learns of the other members only when libraft runs, or when they contact it. */
-static bool is_alone(const struct group *g)
+bool group_is_alone(const struct group *g)
 {
     return g->n_peers == 0 && (g->phase == GROUP_UP || g->opened_alone);
 }
 
 static bool waits_alone(const struct group *g)
 {
-    return is_alone(g) && g->phase == GROUP_BOOTSTRAP && (g->recovering || g->bootstrap.lost);
+    return group_is_alone(g) && g->phase == GROUP_BOOTSTRAP && (g->recovering || g->bootstrap.lost);
 }
 
 bool group_is_beyond_repair(const struct group *g)
 {
     return waits_alone(g) ||
-           (partition_damaged(g->partition) && (is_alone(g) || g->repair.unrepairable));
+           (partition_damaged(g->partition) && (group_is_alone(g) || g->repair.unrepairable));
+}
+
+enum group_outage group_outage(const struct group *g)
+{
+    if (waits_alone(g)) {
+        return storage_last(g) == 0 ? OUTAGE_NO_LOG : OUTAGE_END_LOST;
+    }
+    return group_is_alone(g) && g->phase == GROUP_REPAIRING ? OUTAGE_GAP : OUTAGE_NONE;
+}
+
+bool group_has_no_good_copy(const struct group *g)
+{
+    for (unsigned i = 0; i < g->n_peers; i++) {
+        if (g->peers[i]->role != GROUP_NONE &&
+            !transport_connected(g->transport, g->peers[i]->id)) {
+            return false;
+        }
+    }
+    return partition_damaged(g->partition) && group_is_beyond_repair(g);
 }
 
 unsigned group_damage(struct group *g, char *ret_text, size_t size)

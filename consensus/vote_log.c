@@ -399,6 +399,15 @@ bool vote_log_settled(const struct vote_slot *slot)
     return e == NULL || e->version == e->durable;
 }
 
+uint64_t vote_log_highest_term(const struct vote_log *log)
+{
+    uint64_t term = 0;
+    for (uint32_t i = 0; i < log->n_entries; i++) {
+        term = log->entries[i]->term > term ? log->entries[i]->term : term;
+    }
+    return term;
+}
+
 /* --- Progress --- */
 
 void vote_log_note_progress(struct vote_slot *slot, uint64_t index)

@@ -60,6 +60,9 @@ void vote_log_clear_progress(struct vote_slot *slot);
 /* True: the replica once had entries behind this one, so its folder is older than the votes. */
 bool vote_log_knows_later(const struct vote_slot *slot, uint64_t last_index);
 
+/* Of all groups. */
+uint64_t vote_log_highest_term(const struct vote_log *log);
+
 /* Drops the groups that are not attached and that `is_deleted` names. They leave the files with the
  * next generation, so the caller repeats this after each opening. */
 void vote_log_forget(struct vote_log *log, bool (*is_deleted)(const void *data, uint32_t group_id),

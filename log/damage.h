@@ -8,8 +8,10 @@
  *
  * Damage without a known end is salvaged at open: the log's end is lost below the synced mark, or
  * the metadata is lost. The files are copied to the folder `damaged` and the valid prefix stays.
- * partition_meta.recovering then marks the replica as amnesiac. The copies are removed when the log
- * next deletes or compacts a segment, or at an opening a day later. Loop thread only. */
+ * partition_meta.recovering then marks the replica as amnesiac. If no entry is lost, that mark is
+ * not stored: each opening finds the loss again, until the metadata is set. The copies are removed
+ * when the log next deletes or compacts a segment, or at an opening a day later. Loop thread
+ * only. */
 #ifndef LOG_DAMAGE_H
 #define LOG_DAMAGE_H
 
@@ -35,6 +37,15 @@ bool partition_damaged(const struct partition *p);
 bool partition_opened_with_all_entries(const struct partition *p);
 /* The entry is in a gap. */
 bool partition_in_gap(const struct partition *p, struct log_index index);
+
+/* The records of a gap. */
+struct partition_loss {
+    struct log_offset first, end;
+    char file[32]; /* its name in the folder */
+};
+/* The first loss from that offset on. False: there is none. */
+bool partition_next_loss(const struct partition *p, struct log_offset from,
+                         struct partition_loss *ret_loss);
 
 /* Reports that another replica's log starts with entry `index`, so the entries before it were
  * deleted on purpose. Deletes whole segments before `index` here too, even with a gap at the start

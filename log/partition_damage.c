@@ -341,6 +341,22 @@ bool partition_damaged(const struct partition *p)
     return p->gaps.n > 0;
 }
 
+bool partition_next_loss(const struct partition *p, struct log_offset from,
+                         struct partition_loss *ret_loss)
+{
+    for (uint32_t i = 0; i < p->gaps.n; i++) {
+        const struct gap *gap = &p->gaps.all[i];
+        const int64_t first = gap->first_offset > from.v ? gap->first_offset : from.v;
+        if (gap->end_offset > first) {
+            ret_loss->first = LOG_OFFSET(first);
+            ret_loss->end = LOG_OFFSET(gap->end_offset);
+            segment_name(gap->segment, ret_loss->file);
+            return true;
+        }
+    }
+    return false;
+}
+
 bool partition_in_gap(const struct partition *p, struct log_index index)
 {
     return gap_at(&p->gaps, index.v) != NULL;

@@ -1,5 +1,6 @@
 /* Consumers of the views: one per partition, restarted after failures. */
 #include "base/logging.h"
+#include "clients/log/losses.h"
 #include "views/priv.h"
 #include "views/store/space.h"
 
@@ -16,6 +17,13 @@ static void partition_stall(struct view_partition *p)
 static bool is_congested(const struct views *views)
 {
     return views->store != NULL && view_store_congested(views->store);
+}
+
+static void ask_range(struct view_partition *p);
+
+static bool has_only_log(const struct view_partition *p)
+{
+    return client_has_one_replica(p->views->client, view_topic_names[p->topic], p->partition);
 }
 
 static void see_high_watermark(struct view_partition *p, int64_t high_watermark)
@@ -65,13 +73,21 @@ static void on_caught_up(void *data, struct weir_consumer *c, int64_t high_water
 static void on_failed(void *data, struct weir_consumer *c, int status, const char *text)
 {
     struct view_partition *p = data;
-    (void)c;
+    int64_t lost_to = 0;
+    if (consumer_has_met_loss(c, &lost_to)) {
+        stop_at_loss(p, text);
+        partition_stall(p);
+        return;
+    }
     if (p->range_retries == 0 || status != WEIR_ERANGE) {
         log_warn("view_consumer_failed", "topic=%s partition=%u offset=%lld error=\"%s\"",
                  view_topic_names[p->topic], p->partition, (long long)p->next, text);
     }
     if (status == WEIR_ERANGE && p->range_retries++ == 0 && p->views->snapshots != NULL) {
         snapshots_wake(p->views->snapshots);
+    }
+    if (status == WEIR_ERANGE && has_only_log(p)) {
+        ask_range(p); /* before new records hide that the log was shorter */
     }
     partition_stall(p);
 }
@@ -94,7 +110,9 @@ void consume_start_partition(struct view_partition *p)
                  view_topic_names[p->topic], p->partition, err.text);
         p->consumer = NULL;
         p->stalled = true;
+        return;
     }
+    consumer_fail_at_losses(p->consumer);
 }
 
 static void on_end(struct weir_offsets_req *req, int status)
@@ -273,7 +291,10 @@ static void on_range(struct weir_offsets_req *req, int status)
     struct view_partition *p = req->data;
     struct views *views = p->views;
     p->range_asked = false;
-    if (status == 0 && !views->closing && !p->loading) {
+    const bool is_answered = status == 0 && !views->closing && !p->loading;
+    if (is_answered && p->next > req->end && has_only_log(p)) {
+        stop_ahead_of_log(p, req->end); /* the view may be the last copy */
+    } else if (is_answered && p->range_retries > VIEW_RANGE_RETRIES) {
         p->beyond_log = p->next > req->end || (p->topic == VIEW_PRIVATE && p->next < req->start);
         if (p->next < req->start && !p->beyond_log &&
             log_throttle_pass(&views->complaints, env_now_ns(views->env), COMPLAIN_NS)) {
@@ -287,6 +308,16 @@ static void on_range(struct weir_offsets_req *req, int status)
     views_client_done(views);
 }
 
+static void ask_range(struct view_partition *p)
+{
+    if (!p->range_asked) {
+        p->range_req.data = p;
+        p->range_asked = weir_offsets(p->views->client, view_topic_names[p->topic], p->partition,
+                                      true, &p->range_req, on_range) == 0;
+        p->views->in_client += p->range_asked;
+    }
+}
+
 static void partition_tick(struct view_partition *p)
 {
     if (!p->stalled || p->loading) {
@@ -297,11 +328,8 @@ static void partition_tick(struct view_partition *p)
         p->beyond_log = false;
     } else if (p->beyond_log) {
         partition_restart(p);
-    } else if (!p->range_asked) {
-        p->range_req.data = p;
-        p->range_asked = weir_offsets(p->views->client, view_topic_names[p->topic], p->partition,
-                                      true, &p->range_req, on_range) == 0;
-        p->views->in_client += p->range_asked;
+    } else {
+        ask_range(p);
     }
 }
 

@@ -31,7 +31,7 @@ static void clip_to_range(const struct source_range *range, uint8_t *batch, stru
     }
 }
 
-/* Moves the start of the range behind each batch. */
+/* Moves the start of the range behind each batch, and behind records that the log has lost. */
 static int read_range(struct writer *w, struct source_range *range, backup_batch_cb cb, void *data,
                       struct error *err)
 {
@@ -43,7 +43,15 @@ static int read_range(struct writer *w, struct source_range *range, backup_batch
         if (rc != 0) {
             break;
         }
-        rc = w->o.source->ops->read(w->o.source, range, &batches, err);
+        struct error why = {0};
+        rc = w->o.source->ops->read(w->o.source, range, &batches, &why);
+        if (losses_skip(w, range, rc, &why)) {
+            rc = 0;
+            continue;
+        }
+        if (rc != 0) {
+            (void)error_set(err, rc, "%s", why.text);
+        }
         for (size_t at = 0; rc == 0 && at < batches.len;) {
             struct entry_info info;
             if (entry_check(batches.data + at, batches.len - at, &info, NULL) != 0) {
@@ -216,8 +224,16 @@ static int store_new(struct sealer *z, struct extent *e)
 /* 1: the pass ends before this batch. */
 static int add_new(void *data, const uint8_t *batch, const struct entry_info *info)
 {
-    const struct sealer *z = data;
-    return ends_exclude(z->s, info) ? 1 : add_batch(data, batch, info);
+    struct sealer *z = data;
+    const bool follows_loss = info->batch.base_offset.v > z->next;
+    if (ends_exclude(z->s, info)) {
+        return 1;
+    }
+    int rc = add_batch(z, batch, info);
+    if (rc == 0 && follows_loss) {
+        losses_note_gap(z->w, z->s, info->batch.base_offset.v);
+    }
+    return rc;
 }
 
 int copy_new(struct writer *w, struct stream *s, struct error *err)
@@ -326,6 +342,7 @@ int copy_fresh(struct writer *w, struct stream *s, struct extents *out, struct e
     z.store = store_fresh;
     z.out = out;
     z.transactions.lists_aborted = true;
+    const uint64_t n_losses = w->losses.n_met;
     int rc = s->p.has_transactions ? read_remaining(&z, note_transactions) : 0;
     if (rc == 0 && s->p.compacted && !s->keeps_versions) {
         rc = read_remaining(&z, note_keys);
@@ -336,7 +353,8 @@ int copy_fresh(struct writer *w, struct stream *s, struct extents *out, struct e
     if (rc == 0) {
         rc = end_block(&z, true);
     }
-    if (!s->served) { /* a part would lack keys whose newest records were not reached */
+    /* A part would lack keys whose newest records were not reached, or are only in the backup. */
+    if (!s->served || (w->losses.n_met > n_losses && !s->needs_copy)) {
         extents_close(out);
     }
     sealer_close(&z);
@@ -345,6 +363,15 @@ int copy_fresh(struct writer *w, struct stream *s, struct extents *out, struct e
 
 /* --- Damage and history --- */
 
+static void give_up(struct writer *w, struct extent *e)
+{
+    e->lost = true;
+    writer_warn(w,
+                "%s is damaged or missing, and the log no longer has its records; start a "
+                "backup to an empty target",
+                target_path(w->o.target, files_data_name(e->file).text));
+}
+
 int copy_again(struct writer *w, struct stream *s, struct extent *e, struct error *err)
 {
     const struct file_name name = files_data_name(e->file);
@@ -352,17 +379,19 @@ int copy_again(struct writer *w, struct stream *s, struct extent *e, struct erro
         return stream_failure(s, err); /* the log may still have the records */
     }
     if (e->from < s->log_start) {
-        e->lost = true;
-        writer_warn(w,
-                    "%s is damaged or missing, and the log no longer has its records; start a "
-                    "backup to an empty target",
-                    target_path(w->o.target, name.text));
+        give_up(w, e);
         return 0;
     }
     const bool was_compacted = s->p.compacted || s->cut.compaction.progress > (uint64_t)e->from;
     s->needs_copy |= was_compacted && s->p.has_transactions;
     struct sealer z = sealer_begin(w, s, e->from, err);
+    const uint64_t n_losses = w->losses.n_met;
     int rc = copy_each_batch(w, s, e->from, e->to, add_batch, &z, err);
+    if (rc == 0 && w->losses.n_met > n_losses) {
+        give_up(w, e);
+        sealer_close(&z);
+        return 0;
+    }
     if (rc == 0) {
         rc = end_block(&z, true);
     }

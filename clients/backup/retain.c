@@ -18,9 +18,14 @@ struct checkpoint {
     struct error *err;
 };
 
+struct catalog_reading {
+    struct snapshot_catalog *catalog;
+    struct error *err;
+};
+
 static int fold_notes(void *data, const uint8_t *batch, const struct entry_info *info)
 {
-    struct checkpoint *c = data;
+    const struct catalog_reading *r = data;
     struct batch_iter it;
     struct batch_record record;
     struct snapshot_note note;
@@ -29,11 +34,21 @@ static int fold_notes(void *data, const uint8_t *batch, const struct entry_info 
     }
     while (batch_iter_next(&it, &record, NULL) == 1) {
         if (snapshot_note_decode(&record, &note) == 0 &&
-            snapshot_catalog_fold(&c->catalog, &note) != 0) {
-            return writer_no_memory(c->err);
+            snapshot_catalog_fold(r->catalog, &note) != 0) {
+            return writer_no_memory(r->err);
         }
     }
     return 0;
+}
+
+int retain_read_catalog(struct writer *w, struct snapshot_catalog *catalog, struct error *err)
+{
+    struct catalog_reading r = {catalog, err};
+    const struct stream *notes = manifest_stream(&w->m, SNAPSHOT_TOPIC, SNAPSHOT_CATALOG);
+    if (notes == NULL) {
+        return 0;
+    }
+    return copy_each_batch(w, notes, notes->log_start, notes->copied, fold_notes, &r, err);
 }
 
 /* True if the backup keeps its chunks, and has all records behind it. */
@@ -141,16 +156,12 @@ int retain_checkpoint(struct writer *w, bool forced, struct error *err)
 {
     struct manifest *m = &w->m;
     struct checkpoint c = {.w = w, .err = err};
-    int rc = 0;
     if (m->newest_ms <= manifest_newest_point_ms(m) ||
         (!forced && m->checkpoint_ms != 0 &&
          m->newest_ms - m->checkpoint_ms < w->o.keep_ms / CHECKPOINTS)) {
         return 0;
     }
-    const struct stream *notes = manifest_stream(m, SNAPSHOT_TOPIC, SNAPSHOT_CATALOG);
-    if (notes != NULL) {
-        rc = copy_each_batch(w, notes, notes->log_start, notes->p.end, fold_notes, &c, err);
-    }
+    int rc = retain_read_catalog(w, &c.catalog, err);
     if (m->checkpoint_ms == 0) {
         find_oldest_time(&c);
     }

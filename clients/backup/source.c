@@ -13,6 +13,7 @@
 #include "clients/blocking/network.h"
 #include "clients/log/binding.h"
 #include "clients/log/copying.h"
+#include "clients/log/losses.h"
 #include "clients/log/refusal.h"
 #include "config/origin.h"
 #include "config/records_only.h"
@@ -379,7 +380,16 @@ static void on_consumer_failed(void *data, struct weir_consumer *consumer, int s
                                const char *text)
 {
     struct cluster_source *c = data;
-    (void)consumer;
+    int64_t lost_to = 0;
+    if (consumer_has_met_loss(consumer, &lost_to)) {
+        if (c->out->len > 0) {
+            status = 0; /* the next read begins with the loss */
+        } else if (lost_to == 0) {
+            status = WEIR_EUNAVAILABLE;
+        } else {
+            c->base.lost_to = lost_to;
+        }
+    }
     blocking_end(&c->wait, status, text);
 }
 
@@ -394,11 +404,13 @@ static int read_batches(struct source *s, const struct source_range *range, stru
     bytes_reset(out);
     c->out = out;
     c->read_end = range->end;
+    s->lost_to = 0;
     int rc = weir_consume(c->client, name, range->partition, range->start, &events, &consumer, err);
     if (rc != 0) {
         return rc;
     }
     consumer_pass_batches(consumer, on_batch);
+    consumer_fail_at_losses(consumer);
     if (range->reads_deleted) {
         consumer_pass_deleted(consumer);
     }

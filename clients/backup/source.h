@@ -65,7 +65,8 @@ struct source_ops {
      * is deleted. */
     int (*bounds)(struct source *s, struct source_range *ranges, size_t n, struct error *err);
     /* Replaces the contents of `out` with the range's first entries, at least one. WEIR_ERANGE: the
-     * log no longer has its start, or its topic. */
+     * log no longer has its start, or its topic. WEIR_ECORRUPT with source.lost_to: every replica
+     * has lost the first records. */
     int (*read)(struct source *s, const struct source_range *range, struct bytes *out,
                 struct error *err);
     /* A request to the API of any node. `json` may be NULL. `out` gets the answer's body. */
@@ -80,6 +81,7 @@ struct source {
     const struct source_ops *ops;
     struct config_address preferred; /* port 0: none */
     bool is_records_only;            /* its cluster */
+    int64_t lost_to;                 /* of the last `read`: the offset behind a loss; else 0 */
 };
 /* Requests to the API go to this node first, until it fails one. */
 void source_prefer(struct source *s, const struct config_address *at);

@@ -241,6 +241,9 @@ static int store_pass(struct writer *w, int64_t time_ms, struct error *err)
     if (rc == 0) {
         rc = cut_check_inputs(w, err);
     }
+    if (rc == 0) {
+        rc = losses_require_snapshots(w, err);
+    }
     if (rc != 0) {
         return rc;
     }

@@ -50,6 +50,8 @@ const struct writer_progress *writer_progress(const struct writer *w);
 int writer_pass(struct writer *w, struct error *err);
 /* Of a divided backup. Its writer gives the lock up after a few failed passes in a row. */
 bool writer_has_lock(const struct writer *w);
+/* The last pass has failed, because the log has lost records that no snapshot covers yet. */
+bool writer_awaits_snapshots(const struct writer *w);
 /* Long after a pass: renews the lock. If it was lost, this is writer_pass on the stored state. */
 int writer_resume(struct writer *w, struct error *err);
 /* After a pass. WEIR_EUNAVAILABLE: partitions of created topics had no leader, so they keep their

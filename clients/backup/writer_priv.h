@@ -31,6 +31,16 @@ struct overview {
     int64_t since_ms; /* of the first reading; the shares may have waited for the records */
 };
 
+#define LOSSES_REMEMBERED 32
+
+/* Records that the log has lost (losses.c). */
+struct writer_losses {
+    uint64_t n_met;                     /* also repeatedly */
+    uint64_t warned[LOSSES_REMEMBERED]; /* hashes of the last warnings; a ring */
+    unsigned n_warned;
+    bool awaits_snapshots;
+};
+
 enum pass_result { PASS_UNKNOWN, PASS_FAILED, PASS_SUCCEEDED };
 
 struct writer {
@@ -48,6 +58,7 @@ struct writer {
     struct bytes pack; /* small extents of this pass, which share a file */
     uint64_t pack_file;
     struct writer_idle idle;
+    struct writer_losses losses;
     struct cut cut;
     bool is_repeated; /* the running pass, for lack of a cut */
     bool has_lock;
@@ -160,7 +171,7 @@ bool writer_has_file(const struct writer *w, uint64_t file);
 /* Each one returns at once if there is nothing to do. */
 int copy_new(struct writer *w, struct stream *s, struct error *err);
 /* The newest committed record of each key below s->copied. `out` stays empty if the stream ceases
- * to be served. */
+ * to be served, or if the log has lost records and the earlier copy can stay. */
 int copy_fresh(struct writer *w, struct stream *s, struct extents *out, struct error *err);
 /* Replaces a damaged extent with the log's records, or marks it as lost. */
 int copy_again(struct writer *w, struct stream *s, struct extent *e, struct error *err);
@@ -171,6 +182,15 @@ int copy_each_batch(struct writer *w, const struct stream *s, int64_t from, int6
                     backup_batch_cb cb, void *data, struct error *err);
 /* VIEW_TOPICS: the stream's topic has no view. */
 unsigned stream_view(const struct stream *s);
+
+/* --- losses.c --- */
+/* After a read has failed. True: the log has lost those records, and the range now starts behind
+ * them. */
+bool losses_skip(struct writer *w, struct source_range *range, int rc, const struct error *why);
+/* The stream's copy continues at this offset, behind lost records. */
+void losses_note_gap(struct writer *w, struct stream *s, int64_t offset);
+/* Before a pass completes. WEIR_EUNAVAILABLE: it lacks a snapshot behind such a gap. */
+int losses_require_snapshots(struct writer *w, struct error *err);
 
 /* --- audit.c --- */
 /* In each pass, before it copies. Runs mend_all after loading, and after each listing. */
@@ -200,6 +220,9 @@ int merge_all(struct writer *w, struct error *err);
 int retain_checkpoint(struct writer *w, bool forced, struct error *err);
 /* Between checkpoints: fresh copies of only those streams that need one for the next cut. */
 int retain_needed_copies(struct writer *w, struct error *err);
+/* Folds the log's catalog of snapshots, as far as it is copied. */
+struct snapshot_catalog;
+int retain_read_catalog(struct writer *w, struct snapshot_catalog *catalog, struct error *err);
 /* Makes the next checkpoint due. The next commit stores that, so it outlasts a crash. */
 void retain_request_checkpoint(struct writer *w);
 /* Deletes what only times before backup.keep_days need. Commits. */

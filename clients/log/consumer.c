@@ -14,6 +14,7 @@
 #include "clients/log/by_batch.h"
 #include "clients/log/client_priv.h"
 #include "clients/log/copying.h"
+#include "clients/log/losses_priv.h"
 
 #define FETCH_BYTES    (1u << 20)
 #define FETCH_WAIT_MS  2000u
@@ -49,6 +50,7 @@ struct weir_consumer {
         const struct client_broker *broker;
         uint64_t until_ns;
     } shunned[SHUNNED_MAX];
+    struct consumer_loss loss;
 };
 
 static void consumer_step(struct weir_consumer *c);
@@ -317,6 +319,52 @@ static bool is_in_doubt(const struct weir_consumer *c)
     return t != NULL && client_topic_doubt(t);
 }
 
+/* True once all replicas have reported the loss of the next record. */
+static bool confirm_loss(struct weir_consumer *c, const Weir__BrokerError *m)
+{
+    const struct client_topic *t = client_topic_get(c->client, c->topic);
+    struct consumer_loss *loss = &c->loss;
+    if (m->is_only_replica) {
+        loss->end = m->lost_to;
+        loss->is_certain = true;
+        return true;
+    }
+    if (m->lost_to <= c->next || t == NULL || c->partition >= t->n_partitions) {
+        return false;
+    }
+    if (loss->offset != c->next || loss->reporters == 0) {
+        *loss =
+            (struct consumer_loss){.policy = loss->policy, .offset = c->next, .end = m->lost_to};
+    }
+    const struct client_partition *p = t->partitions[c->partition];
+    for (unsigned i = 0; i < p->n_replicas; i++) {
+        loss->reporters |= (uint32_t)(p->replicas[i] == c->fetching_from->node_id) << i;
+    }
+    loss->end = MIN(loss->end, m->lost_to);
+    loss->is_certain = p->n_replicas > 0 && loss->reporters == (1U << p->n_replicas) - 1;
+    return loss->is_certain;
+}
+
+/* False: the refusal is like any other. */
+static bool handle_loss(struct weir_consumer *c, const Weir__BrokerError *m)
+{
+    if (c->loss.policy == AT_LOSS_RETRY || !confirm_loss(c, m)) {
+        return false;
+    }
+    if (c->loss.policy == AT_LOSS_FAIL) {
+        consumer_fail(c, WEIR_ECORRUPT, m->text);
+        return true;
+    }
+    if (c->loss.end <= c->next) {
+        return false;
+    }
+    c->next = c->loss.end;
+    if (check_caught_up(c)) {
+        consumer_step(c);
+    }
+    return true;
+}
+
 static void on_fetched(struct broker_request *req, int status, const struct frame *reply,
                        const ProtobufCMessage *head)
 {
@@ -337,6 +385,10 @@ static void on_fetched(struct broker_request *req, int status, const struct fram
     }
     if (status == WEIR_ENOTFOUND || status == WEIR_EAUTH) {
         consumer_fail(c, status, ((const Weir__BrokerError *)head)->text);
+        return;
+    }
+    if (status == WEIR_EUNAVAILABLE && head != NULL &&
+        handle_loss(c, (const Weir__BrokerError *)head)) {
         return;
     }
     if (status != 0) {
@@ -521,6 +573,11 @@ void consumer_pass_batches(struct weir_consumer *c, consumer_batch_cb cb)
 void consumer_pass_deleted(struct weir_consumer *c)
 {
     c->reads_deleted = true;
+}
+
+struct consumer_loss *consumer_loss_of(struct weir_consumer *c)
+{
+    return &c->loss;
 }
 
 struct batch_headers weir_record_headers(const struct weir_client *client,

@@ -10,6 +10,7 @@
 #include "nodes/broker/cluster/created.h"
 
 #define OPEN_FOLDERS_MAX 16
+#define REPLICAS         "replicas" /* instead of `log` */
 
 const char *folder_path(char path[FOLDER_PATH_SIZE], const char *dir, const char *name)
 {
@@ -104,6 +105,20 @@ static int move_entry(void *data, const char *name)
     return rc == 0 ? env_dir_sync(m->env, m->to, m->err) : rc;
 }
 
+static int move_replicas(struct env *env, const char *committed, const char *data_dir,
+                         struct error *err)
+{
+    char replicas[FOLDER_PATH_SIZE];
+    char log[FOLDER_PATH_SIZE];
+    struct move m = {env, folder_path(replicas, committed, REPLICAS),
+                     folder_path(log, data_dir, "log"), err};
+    int rc = env_dir_make(env, log, err);
+    if (rc == 0) {
+        rc = env_dir_list(env, replicas, move_entry, &m, err);
+    }
+    return rc == 0 ? folder_remove(replicas, err) : rc;
+}
+
 /* The new `log` moves first. As long as it has not, the other files of the data folder are old. */
 int folder_replace(struct env *env, const char *data_dir, struct error *err)
 {
@@ -118,21 +133,37 @@ int folder_replace(struct env *env, const char *data_dir, struct error *err)
         rc = rc == 0 ? env_dir_sync(env, data_dir, err) : rc;
         rc = rc == 0 ? move_entry(&m, "log") : rc;
         rc = rc == 0 ? env_dir_sync(env, committed, err) : rc;
+    } else if (folder_has(committed, REPLICAS)) {
+        rc = move_replicas(env, committed, data_dir, err);
     }
     rc = rc == 0 ? env_dir_list(env, committed, move_entry, &m, err) : rc;
     rc = rc == 0 ? folder_remove(committed, err) : rc;
     return rc == 0 ? env_dir_sync(env, data_dir, err) : rc;
 }
 
-int folder_commit(struct env *env, const char *data_dir, struct error *err)
+static int commit(struct env *env, const char *data_dir, const char *log_name, struct error *err)
 {
     char staged[FOLDER_PATH_SIZE];
     char path[FOLDER_PATH_SIZE];
     folder_path(staged, data_dir, FOLDER_STAGED);
-    int rc = env_dir_sync(env, folder_path(path, staged, "log"), err);
+    int rc = env_dir_sync(env, folder_path(path, staged, log_name), err);
     rc = rc == 0 ? env_dir_sync(env, staged, err) : rc;
     if (rc == 0) {
         rc = env_rename(env, staged, folder_path(path, data_dir, FOLDER_COMMITTED), err);
     }
     return rc == 0 ? env_dir_sync(env, data_dir, err) : rc;
+}
+
+int folder_commit(struct env *env, const char *data_dir, struct error *err)
+{
+    return commit(env, data_dir, "log", err);
+}
+
+int folder_commit_replicas(struct env *env, const char *data_dir, struct error *err)
+{
+    char from[FOLDER_PATH_SIZE];
+    char to[FOLDER_PATH_SIZE];
+    int rc = env_rename(env, folder_path(from, data_dir, FOLDER_STAGED "/log"),
+                        folder_path(to, data_dir, FOLDER_STAGED "/" REPLICAS), err);
+    return rc == 0 ? commit(env, data_dir, REPLICAS, err) : rc;
 }

@@ -24,6 +24,8 @@ int folder_remove(const char *path, struct error *err);
 int folder_check(const char *data_dir, struct error *err);
 /* Commits the staged files. */
 int folder_commit(struct env *env, const char *data_dir, struct error *err);
+/* The same, but the staged `log` has only some replicas, and the others stay. */
+int folder_commit_replicas(struct env *env, const char *data_dir, struct error *err);
 /* Replaces the old files by the committed ones, if there are any. */
 int folder_replace(struct env *env, const char *data_dir, struct error *err);
 

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "consensus/group.h"
+#include "consensus/vote_log.h"
 #include "log/meta.h"
 #include "nodes/bootstrap/folder.h"
 #include "nodes/broker/access/table.h"
@@ -106,6 +107,29 @@ int founding_begin(struct env *env, const struct config *config, bool resume,
 void founding_above_term(struct founding *f, struct log_term term)
 {
     f->term = LOG_TERM(term.v + TERM_GAP);
+}
+
+int founding_above_votes(struct founding *f, struct log_term term, struct error *err)
+{
+    for (uint32_t shard = 0; shard < f->config.log_shards; shard++) {
+        char name[32] = "votes";
+        char path[FOLDER_PATH_SIZE];
+        struct vote_log *votes = NULL;
+        if (shard > 0) {
+            (void)snprintf(name, sizeof(name), "votes-%u", shard);
+        }
+        if (!folder_has(f->config.data_dir, name)) {
+            continue;
+        }
+        int rc = vote_log_open(f->env, folder_path(path, f->config.data_dir, name), &votes, err);
+        if (rc != 0) {
+            return rc;
+        }
+        term.v = MAX(term.v, vote_log_highest_term(votes));
+        vote_log_close(votes);
+    }
+    founding_above_term(f, term);
+    return 0;
 }
 
 void founding_close(struct founding *f)
@@ -479,6 +503,12 @@ int founding_commit(struct founding *f, const struct founding_cluster *cluster, 
         *ret_id = id;
     }
     return rc;
+}
+
+int founding_commit_replicas(struct founding *f, struct error *err)
+{
+    int rc = folder_commit_replicas(f->env, f->config.data_dir, err);
+    return rc == 0 ? folder_replace(f->env, f->config.data_dir, err) : rc;
 }
 
 int founding_commit_empty(struct founding *f, struct error *err)

@@ -36,6 +36,8 @@ int founding_begin(struct env *env, const struct config *config, bool resume,
                    struct founding **ret_founding, struct error *err);
 /* Names the highest term of the former cluster, before the first partition. */
 void founding_above_term(struct founding *f, struct log_term term);
+/* The same, for founding_commit_replicas: the votes stay, so their terms count too. */
+int founding_above_votes(struct founding *f, struct log_term term, struct error *err);
 /* Unlocks the folder. Without a commit, finished partitions stay for `resume`. NULL is allowed. */
 void founding_close(struct founding *f);
 /* Removes what was written. Only before the commit. */
@@ -72,6 +74,9 @@ struct founding_cluster {
  * configuration has, are empty. */
 int founding_commit(struct founding *f, const struct founding_cluster *cluster, uint64_t *ret_id,
                     struct error *err);
+/* Instead: the written partitions replace their folders. The cluster keeps its id, and all other
+ * files. Only for a cluster whose log is on this node alone. */
+int founding_commit_replicas(struct founding *f, struct error *err);
 /* Commits an empty log instead: the node then fetches everything from the cluster that it meets. */
 int founding_commit_empty(struct founding *f, struct error *err);
 

@@ -14,6 +14,11 @@
 #include "nodes/broker/cluster/file.h"
 #include "nodes/homes/table.h"
 
+#define FILLED 1 /* ends a walk over the backup */
+
+/* As the folder of a partition that only the backup has. */
+static const char only_backup[] = "the backup";
+
 static const char *replica_path(const char *folder, const struct survivor_partition *p,
                                 char path[FOLDER_PATH_SIZE])
 {
@@ -246,6 +251,7 @@ static void skip_to(struct count *c, int64_t offset)
     if (offset > c->next) {
         p->first_missing = p->missing == 0 ? c->next : p->first_missing;
         p->missing += offset - c->next;
+        p->missing_to = offset;
     }
 }
 
@@ -257,7 +263,19 @@ static int count_missing(void *data, const uint8_t *batch, size_t len, struct er
     if (rc == 0) {
         skip_to(c, info.batch.base_offset.v);
         c->next = entry_end(&info);
+        if (info.batch.record_count > 0) {
+            c->partition->newest_ms = MAX(c->partition->newest_ms, info.append_ms);
+        }
     }
+    return rc;
+}
+
+static int find_missing(const struct survivors *s, struct survivor_partition *p, struct error *err)
+{
+    struct count c = {.partition = p, .next = p->start};
+    p->missing = p->first_missing = p->missing_to = 0;
+    int rc = survivors_read(s, p, count_missing, &c, err);
+    skip_to(&c, p->end);
     return rc;
 }
 
@@ -281,12 +299,25 @@ static int scan_partition(struct survivors *s, struct survivor_partition *p, str
     p->end = best.end;
     p->newest_ms = best.newest_ms;
     p->has_damaged_end = best.has_damaged_end;
-    if (best.missing == 0) {
+    return best.missing > 0 ? find_missing(s, p, err) : 0;
+}
+
+int survivors_add_backup(const struct survivors *s, struct survivor_partition *p, int64_t start,
+                         int64_t end, struct error *err)
+{
+    if (p->folder == NULL && end <= p->start) {
         return 0;
     }
-    struct count c = {.partition = p, .next = p->start};
-    int rc = survivors_read(s, p, count_missing, &c, err);
-    skip_to(&c, p->end);
+    p->folder = p->folder != NULL ? p->folder : only_backup;
+    p->start = MAX(p->start, start);
+    p->end = MAX(p->end, end);
+    int rc = find_missing(s, p, err);
+    const int64_t missing_before = p->missing;
+    p->uses_backup = true;
+    if (rc == 0) {
+        rc = find_missing(s, p, err);
+    }
+    p->restored = missing_before - p->missing;
     return rc;
 }
 
@@ -394,6 +425,30 @@ static int fill_from(struct reading *r, const char *dir)
     return rc;
 }
 
+static int fill_batch(void *data, const uint8_t *batch, size_t len, struct error *err)
+{
+    struct reading *r = data;
+    struct entry_info info;
+    int rc = entry_parse(batch, len, &info, err);
+    if (rc != 0 || entry_end(&info) > r->upto) {
+        return rc != 0 ? rc : FILLED;
+    }
+    if (info.batch.base_offset.v >= r->next || r->next == r->partition->start) {
+        r->status = r->cb(r->data, batch, len, err);
+        r->next = entry_end(&info);
+    }
+    return r->status != 0 ? FILLED : 0;
+}
+
+static void fill_from_backup(struct reading *r)
+{
+    const struct survivors_backup *backup = &r->survivors->backup;
+    if (r->status == 0 && r->next < r->upto && r->partition->uses_backup) {
+        int rc = backup->read(backup->data, r->partition, r->next, fill_batch, r, r->err);
+        r->status = rc < 0 ? rc : r->status;
+    }
+}
+
 /* Fills the offsets that are missing before this entry of the newest replica. */
 static void fill(struct reading *r, const struct dump_entry *behind)
 {
@@ -410,6 +465,7 @@ static void fill(struct reading *r, const struct dump_entry *behind)
         int rc = fill_from(r, dir);
         r->status = r->status == 0 && rc != WEIR_ENOTFOUND ? rc : r->status;
     }
+    fill_from_backup(r);
 }
 
 static void read_entry(void *data, const struct dump_entry *e)
@@ -431,7 +487,13 @@ int survivors_read(const struct survivors *s, const struct survivor_partition *p
     if (p->folder == NULL) {
         return 0;
     }
-    replica_path(p->folder, p, dir);
-    int rc = each_entry(s->env, dir, read_entry, &r, err);
+    int rc = 0;
+    if (p->folder != only_backup) {
+        rc = each_entry(s->env, replica_path(p->folder, p, dir), read_entry, &r, err);
+    }
+    if (rc == 0) {
+        r.upto = p->end;
+        fill_from_backup(&r);
+    }
     return r.status != 0 ? r.status : rc;
 }

@@ -1,6 +1,7 @@
 /* What is left of a cluster in the data folders of stopped nodes. For each partition, the replica
  * with the newest log counts, as in an election. All its entries count as committed, because
  * nothing shows which were acknowledged. Replicas that agree with it fill its damaged ranges.
+ * A backup may fill the rest, and extend its end.
  *
  * Changes nothing in the folders. Synchronous; one thread. */
 #ifndef NODES_BOOTSTRAP_SURVIVORS_H
@@ -19,10 +20,27 @@ struct survivor_partition {
     const char *folder; /* the data folder with its newest replica; NULL: none has one */
     int64_t start, end; /* offsets */
     int64_t missing;    /* offsets between them that no replica can read */
-    int64_t first_missing;
-    bool has_damaged_end;   /* the replica had entries behind `end` */
-    int64_t newest_ms;      /* time of the last record; 0: none */
-    bool has_snapshot_only; /* set by the caller: a snapshot has its state, and no replica */
+    int64_t first_missing, missing_to; /* the latter: behind the last one */
+    int64_t restored;                  /* offsets that the backup supplies */
+    bool has_damaged_end;              /* the replica had entries behind `end` */
+    int64_t newest_ms;                 /* time of the last record; 0: none */
+    bool uses_backup;
+    /* Set by the caller: */
+    bool has_snapshot_only; /* a snapshot has its state, and no replica */
+    bool is_untouched;      /* its folder stays as it is */
+    int64_t view_offset;    /* the node's view is written to the log at this offset; 0: it is not */
+};
+
+/* Calls back with a partition's batches, in order. A result other than 0 ends that, and is
+ * returned. */
+typedef int (*survivors_batch_cb)(void *data, const uint8_t *batch, size_t len, struct error *err);
+
+/* A backup of the same cluster. */
+struct survivors_backup {
+    void *data;
+    /* From the batch with that offset on. Offsets may be left out. */
+    int (*read)(void *data, const struct survivor_partition *p, int64_t from, survivors_batch_cb cb,
+                void *cb_data, struct error *err);
 };
 
 struct survivors {
@@ -30,6 +48,7 @@ struct survivors {
     const struct config *config;
     const char *folders[SURVIVORS_MAX]; /* borrowed */
     unsigned n_folders;
+    struct survivors_backup backup;
 
     /* From survivors_identify: */
     struct founding_cluster cluster; /* id 0: unknown */
@@ -52,11 +71,13 @@ struct survivors {
 int survivors_identify(struct survivors *s, struct error *err);
 /* Reads all replicas. */
 int survivors_scan(struct survivors *s, struct error *err);
+/* After that: s->backup has offsets [start, end) of this partition. Records before `start` are
+ * deleted, or a snapshot covers them. */
+int survivors_add_backup(const struct survivors *s, struct survivor_partition *p, int64_t start,
+                         int64_t end, struct error *err);
 void survivors_close(struct survivors *s);
 
-/* Calls back with a partition's batches, in order; the first may start below p->start. A result
- * other than 0 ends that, and is returned. */
-typedef int (*survivors_batch_cb)(void *data, const uint8_t *batch, size_t len, struct error *err);
+/* The first batch may start below p->start. */
 int survivors_read(const struct survivors *s, const struct survivor_partition *p,
                    survivors_batch_cb cb, void *data, struct error *err);
 

@@ -4,6 +4,7 @@
 #include "base/address.h"
 #include "base/descriptors.h"
 #include "base/logging.h"
+#include "base/system/lost_records.h"
 #include "base/system/time_gauge.h"
 #include "base/text/strbuf.h"
 #include "config/shard.h"
@@ -259,6 +260,7 @@ static void on_replica_closed(void *data)
 /* replica_continue follows: at once if `g` is NULL. */
 static void close_group(struct replica *r, struct group *g)
 {
+    lost_records_drop(r);
     if (g == NULL) {
         replica_continue(r);
         return;

@@ -3,9 +3,11 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "consensus/outage.h"
 #include "log/transactions/stable.h"
 #include "nodes/broker/broker_priv.h"
 #include "nodes/broker/compare/compare.h"
+#include "nodes/broker/losses.h"
 
 static const char behind_text[] = "this replica is behind, or has no leader";
 
@@ -65,6 +67,18 @@ static void fetch_fail(struct fetch *f, int code, const char *text, const struct
     uint64_t correlation = f->correlation;
     fetch_release(f);
     broker_conn_reply_error(c, correlation, code, text, leader_of);
+}
+
+/* Damaged here: the client asks another replica. */
+static void fetch_fail_damaged(struct fetch *f, const char *text)
+{
+    const struct fetch failed = *f;
+    fetch_release(f);
+    if (!losses_refuse_fetch(failed.conn, failed.correlation, failed.replica,
+                             LOG_OFFSET(failed.offset))) {
+        broker_conn_reply_error(failed.conn, failed.correlation, WEIR_EUNAVAILABLE, text,
+                                failed.replica);
+    }
 }
 
 /* A reader at the end of the log would ask again after each answer, and wake this thread for it. */
@@ -127,8 +141,11 @@ static void fetch_answer(struct fetch *f)
     int rv = sends_records ? read_records(f, out, &next, &err) : 0;
     if (rv != 0 && bytes_error(out) == 0) {
         out->len = start;
-        /* Damaged here: the client asks another replica. */
-        fetch_fail(f, rv == WEIR_ECORRUPT ? WEIR_EUNAVAILABLE : rv, err.text, r);
+        if (rv == WEIR_ECORRUPT) {
+            fetch_fail_damaged(f, err.text);
+        } else {
+            fetch_fail(f, rv, err.text, r);
+        }
         return;
     }
     metric_add(c->broker->metrics.fetched_bytes, (int64_t)(out->len - before));
@@ -278,6 +295,10 @@ int broker_handle_fetch(struct conn *c, const struct frame *frame, const Protobu
     const Weir__BrokerFetch *m = (const Weir__BrokerFetch *)head;
     struct replica *r = broker_replica(c->broker, m->topic, m->partition);
     struct error why = {0};
+    if (r != NULL && r->group != NULL && group_outage(r->group) != OUTAGE_NONE) {
+        (void)losses_refuse_fetch(c, frame->correlation, r, LOG_OFFSET(m->offset));
+        return 0;
+    }
     int rv = check(r, m, &why);
     if (rv != 0) {
         broker_conn_reply_error(c, frame->correlation, rv, why.text, r);

@@ -2,10 +2,12 @@
  * transport's pings. */
 #include <sys/param.h>
 
+#include "consensus/outage.h"
 #include "nodes/broker/broker_priv.h"
 #include "nodes/broker/cluster/disk_speed.h"
 #include "nodes/broker/cluster/packs.h"
 #include "nodes/broker/kafka/server.h"
+#include "nodes/broker/losses.h"
 
 #define METRICS_SWEEPS 8           /* sweeps between two updates of the gauges */
 #define LEADERLESS_NS  3000000000u /* longer than an election */
@@ -35,6 +37,7 @@ static void update_replica(struct replica *r, bool may_pack)
     b->census.damaged += group_damage(r->group, text, sizeof(text));
     b->census.beyond_repair += group_is_beyond_repair(r->group);
     b->census.disputed += r->is_disputed;
+    losses_update(r);
     metric_set(r->lag, (int64_t)lag);
     metric_set(r->high_watermark, partition_high_watermark(p).v);
 }
@@ -61,11 +64,13 @@ static void update_replicas(struct broker *b)
 }
 
 /* Every member with the log has a replica of `meta`, so its leader shows that this node belongs to
- * a working majority. */
+ * a working majority. An only replica that waits needs no majority: the node serves the other
+ * partitions with the cluster's last known state. */
 static void update_membership(struct broker *b, uint64_t now_ns)
 {
     const struct replica *meta = b->cluster_view.meta;
-    if (meta == NULL || replica_leader(meta) != 0) {
+    if (meta == NULL || replica_leader(meta) != 0 ||
+        (meta->group != NULL && group_outage(meta->group) != OUTAGE_NONE)) {
         b->led_ns = now_ns;
     }
     metric_set(b->metrics.no_controller, b->led_ns == 0 || now_ns - b->led_ns > LEADERLESS_NS);

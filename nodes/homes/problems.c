@@ -71,14 +71,10 @@ void problems_add_damage(struct problems *list, const char *files, int64_t n_fou
     add(list, &p);
 }
 
-void problems_add_lost_records(struct problems *list, int64_t n_replicas)
+void problems_add_lost_records(struct problems *list, const char *text)
 {
     struct problem p = {.kind = PROBLEM_DAMAGE, .is_failure = true, .subject = "records"};
-    (void)str_shorten(p.text, sizeof(p.text),
-                      "damaged replicas that no other can repair: %" PRId64
-                      "; `weir log describe` names the files. Start missing nodes, restore a "
-                      "backup, or accept the loss with `weir cluster recover`",
-                      n_replicas);
+    (void)str_shorten(p.text, sizeof(p.text), "%s", text);
     add(list, &p);
 }
 

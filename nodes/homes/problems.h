@@ -14,7 +14,7 @@
 #include "base/bytes.h"
 
 #define PROBLEMS_OF_KIND_MAX 8 /* further ones are dropped */
-#define PROBLEM_TEXT_SIZE    256
+#define PROBLEM_TEXT_SIZE    768
 #define PROBLEMS_REPEAT_NS   UINT64_C(3000000000)
 #define PROBLEMS_VALID_NS    UINT64_C(10000000000)
 
@@ -52,7 +52,8 @@ void problems_add_recovery(struct problems *list, const char *disk);
 void problems_add_copies(struct problems *list, int64_t n_files);
 /* `files` is a damaged_files_name. */
 void problems_add_damage(struct problems *list, const char *files, int64_t n_found);
-void problems_add_lost_records(struct problems *list, int64_t n_replicas);
+/* `text` is of base/system/lost_records.h. */
+void problems_add_lost_records(struct problems *list, const char *text);
 void problems_add_bucket_damage(struct problems *list, int64_t n_found, int64_t n_lost);
 void problems_add_disputed_replicas(struct problems *list, int64_t n_partitions);
 void problems_add_disputed_views(struct problems *list, int64_t n_partitions);

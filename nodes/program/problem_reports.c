@@ -9,13 +9,17 @@
 #define TICK_US          1000000
 #define REPORT_BYTES_MAX (32U << 10U)
 
+/* A start finds most damage, and the operator asks for the status right after it. */
+#define EARLY_TICK_US 50000
+#define EARLY_TICKS   60
+
 struct problem_reports {
     const struct node *node;
     struct env_timer timer;
     /* A node that has only the role `log` has no client. It gets one with its first problem. */
     struct weir_client *own_client;
     struct broker_request requests[CONFIG_NODES_MAX];
-    unsigned n_reported;
+    unsigned n_reported, n_early_ticks;
     uint64_t reported_ns;
 };
 
@@ -76,7 +80,12 @@ static void on_tick(struct env_timer *timer)
 {
     struct problem_reports *r = timer->data;
     struct problems list = {0};
-    env_timer_start_aligned(timer, TICK_US, on_tick);
+    if (r->n_early_ticks < EARLY_TICKS) {
+        r->n_early_ticks++;
+        env_timer_start(timer, EARLY_TICK_US, on_tick);
+    } else {
+        env_timer_start_aligned(timer, TICK_US, on_tick);
+    }
     condition_problems(r->node, &list);
     bool is_due = list.n > 0 && env_now_ns(r->node->env) - r->reported_ns >= PROBLEMS_REPEAT_NS;
     if (is_due || list.n != r->n_reported) {
@@ -93,7 +102,7 @@ int problem_reports_start(struct node *node, void **ret_state, struct error *err
     }
     r->node = node;
     r->timer.data = r;
-    env_timer_start_aligned(&r->timer, TICK_US, on_tick);
+    env_timer_start(&r->timer, EARLY_TICK_US, on_tick);
     *ret_state = r;
     return 0;
 }

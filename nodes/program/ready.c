@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/system/lost_records.h"
 #include "base/text/strbuf.h"
 #include "nodes/homes/refusal.h"
 #include "nodes/runtime/condition.h"
@@ -133,14 +134,24 @@ static void put_stops(const struct node *node, struct strbuf *b)
     }
 }
 
+/* They leave the node ready too, because only their partitions are affected. */
+static void put_losses(struct strbuf *b)
+{
+    struct lost_records lost;
+    for (unsigned i = 0; lost_records_get(i, &lost); i++) {
+        strbuf_printf(b, "%s\n", lost.text);
+    }
+}
+
 static void on_readyz(void *data, struct http_exchange *ex)
 {
     char text[TEXT_BYTES];
     reasons_of(data, text);
     const bool is_ready = text[0] == '\0';
-    char answer[2 * TEXT_BYTES];
+    char answer[4 * TEXT_BYTES];
     struct strbuf b = strbuf_over(answer, sizeof(answer));
     strbuf_put(&b, is_ready ? "ready\n" : text);
+    put_losses(&b);
     put_stops(data, &b);
     http_respond(ex, is_ready ? 200 : 503, "text/plain; charset=utf-8",
                  "Cache-Control: no-store\r\n", http_body_copy(answer, b.len));

@@ -1,6 +1,7 @@
 #include "nodes/runtime/condition.h"
 
 #include "base/system/damage_count.h"
+#include "base/system/lost_records.h"
 #include "nodes/homes/homes.h"
 #include <stdio.h>
 #include <sys/param.h>
@@ -188,9 +189,9 @@ struct metric *condition_bucket_losses(void)
 
 static void add_damage_problems(struct problems *list, const struct node *node)
 {
-    const int64_t n_replicas = condition_of_log(node->config, "weir_broker_replicas_beyond_repair");
-    if (n_replicas > 0) {
-        problems_add_lost_records(list, n_replicas);
+    struct lost_records lost;
+    for (unsigned i = 0; lost_records_get(i, &lost); i++) {
+        problems_add_lost_records(list, lost.text);
     }
     const int64_t n_disputed = condition_of_log(node->config, "weir_broker_partitions_disputed");
     if (n_disputed > 0) {
@@ -211,6 +212,7 @@ static void add_damage_problems(struct problems *list, const struct node *node)
 
 void condition_problems(const struct node *node, struct problems *list)
 {
+    add_damage_problems(list, node); /* first, because it may be the cause of others */
     detour_monitor_each_bad_link(node->links, add_link_problem, list);
     for (const struct view_stop *s = NULL; (s = views_next_stop(node->views, s)) != NULL;) {
         problems_add_fold(list, view_topic_names[s->topic], s->partition, s->offset);
@@ -223,7 +225,6 @@ void condition_problems(const struct node *node, struct problems *list)
     if (child_keeps_failing(CHILD_HASHER)) {
         problems_add_hasher(list);
     }
-    add_damage_problems(list, node);
     add_recovery(list, node->config);
 }
 

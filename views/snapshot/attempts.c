@@ -3,6 +3,7 @@
 #include <sys/param.h>
 
 #include "base/backoff.h"
+#include "base/system/lost_records.h"
 #include "views/snapshot/priv.h"
 
 #define RECORD_BYTES_ASSUMED 200
@@ -160,6 +161,15 @@ static bool awaits_attempt(const struct snapshot_partition *sp, uint64_t now_ns)
     return !is_abandoned(sp, now_ns) || now_ns < a->alive_ns + pause_ns;
 }
 
+/* Then this view may be the only copy of its state, and backups wait for a snapshot. */
+static bool precedes_loss(const struct snapshot_partition *sp, const struct snapshot *last)
+{
+    const struct view_partition *p = sp->view;
+    return last->offset < lost_records_end(view_topic_names[p->topic], p->partition) ||
+           last->first_chunk < lost_records_end(SNAPSHOT_TOPIC, last->chunk_partition) ||
+           last->note_offset < lost_records_end(SNAPSHOT_TOPIC, SNAPSHOT_CATALOG);
+}
+
 static bool is_due(const struct snapshot_partition *sp, uint64_t now_ns, int64_t crowded_below)
 {
     const struct snapshots_kept *kept = snapshots_kept_of(sp);
@@ -169,7 +179,8 @@ static bool is_due(const struct snapshot_partition *sp, uint64_t now_ns, int64_t
         sp->view->next < last->offset || awaits_attempt(sp, now_ns)) {
         return false;
     }
-    return has_aged(sp, last, now_ns) || has_grown(sp, last) || oldest->first_chunk < crowded_below;
+    return has_aged(sp, last, now_ns) || has_grown(sp, last) ||
+           oldest->first_chunk < crowded_below || precedes_loss(sp, last);
 }
 
 void attempts_tick(struct snapshots *s)

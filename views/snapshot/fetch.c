@@ -1,5 +1,7 @@
 #include "views/snapshot/fetch.h"
 
+#include "clients/log/losses.h"
+
 void snapshot_fetch_stop(struct snapshot_fetch *fetch)
 {
     if (fetch->consumer != NULL) {
@@ -56,6 +58,10 @@ int snapshot_fetch_start(struct snapshot_fetch *fetch, struct weir_client *clien
     const struct weir_consumer_events events = {
         .data = fetch, .records = on_records, .failed = on_failed, .caught_up = on_caught_up};
     fetch->consumer = NULL;
-    return weir_consume(client, SNAPSHOT_TOPIC, fetch->snapshot.chunk_partition,
-                        fetch->snapshot.first_chunk, &events, &fetch->consumer, err);
+    int rc = weir_consume(client, SNAPSHOT_TOPIC, fetch->snapshot.chunk_partition,
+                          fetch->snapshot.first_chunk, &events, &fetch->consumer, err);
+    if (rc == 0) {
+        consumer_fail_at_losses(fetch->consumer);
+    }
+    return rc;
 }

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "clients/log/losses.h"
 #include "proto/messages.h"
 #include "proto/rules.pb-c.h"
 #include "views/snapshot/priv.h"
@@ -87,9 +88,10 @@ void follow_tick(struct snapshots *s)
     if (s->consumer_failed) {
         close_consumer(s);
     }
-    if (s->n_partitions > 0 && s->consumer == NULL) {
-        (void)weir_consume(s->views->client, SNAPSHOT_TOPIC, SNAPSHOT_CATALOG, WEIR_OFFSET_BEGIN,
-                           &events, &s->consumer, NULL);
+    if (s->n_partitions > 0 && s->consumer == NULL &&
+        weir_consume(s->views->client, SNAPSHOT_TOPIC, SNAPSHOT_CATALOG, WEIR_OFFSET_BEGIN, &events,
+                     &s->consumer, NULL) == 0) {
+        consumer_skip_losses(s->consumer); /* new snapshots replace those of lost notes */
     }
 }
 

@@ -32,6 +32,11 @@ void stop_add_metrics(void);
  * store is returned. */
 int stop_feed(struct view_partition *p, const struct batch_record *records, unsigned n,
               struct error *err);
+/* The log has lost the next record, or waits for the operator. */
+void stop_at_loss(struct view_partition *p, const char *reason);
+/* The only log ends before the view. The partition stays stopped until a restart, because that
+ * log gives the view's offsets to other records. */
+void stop_ahead_of_log(struct view_partition *p, int64_t log_end);
 /* Builds the view's memory of the partition. Failures count in the same way. */
 int stop_load(struct view_partition *p, struct error *err);
 /* It is stopped, and has not passed the record yet. */

@@ -5,6 +5,8 @@
 #include <stdio.h>
 
 #include "base/backoff.h"
+#include "base/system/damage_count.h"
+#include "base/system/lost_records.h"
 #include "views/priv.h"
 
 #define RETRY_TICKS_MAX (30000000 / VIEW_TICK_US)
@@ -128,11 +130,48 @@ static void stop_at(struct view_partition *p, int64_t offset, const char *reason
               view_topic_names[p->topic], p->partition, offset, reason);
 }
 
+void stop_at_loss(struct view_partition *p, const char *reason)
+{
+    struct stop_state *s = &p->stop;
+    p->high_watermark = -1; /* that of a log without its end must not count as reached */
+    if (!may_fold(p)) {
+        return;
+    }
+    stop_at(p, p->next, reason);
+    (void)snprintf(s->at.text, sizeof(s->at.text),
+                   "topic %s, partition %" PRIu32
+                   " is unavailable, because its log has lost records",
+                   view_topic_names[p->topic], p->partition);
+    submit_ask_others(p);
+    catch_up_folded(p->views);
+}
+
+void stop_ahead_of_log(struct view_partition *p, int64_t log_end)
+{
+    const char *topic = view_topic_names[p->topic];
+    struct lost_records lost = {.partition = p->partition};
+    struct strbuf b = strbuf_over(lost.text, sizeof(lost.text));
+    if (p->stop.is_stopped && p->stop.retry_ticks == UINT32_MAX) {
+        return;
+    }
+    (void)str_shorten(lost.topic, sizeof(lost.topic), "%s", topic);
+    strbuf_printf(&b,
+                  "log/%s-%" PRIu32 " is an old copy, and has lost the records at offsets %" PRId64
+                  " to %" PRId64 ", so the partition waits; ",
+                  topic, p->partition, log_end, p->next - 1);
+    lost_records_put_remedy(&b, topic, p->partition);
+    lost_records_put(p, &lost);
+    damage_count(DAMAGED_LOG);
+    stop_at_loss(p, "the view is ahead of the only log");
+    p->stop.retry_ticks = UINT32_MAX;
+}
+
 void stop_clear(struct view_partition *p)
 {
     if (!p->stop.is_stopped) {
         return;
     }
+    lost_records_drop(p);
     assert(p->views->n_stopped[p->topic] > 0);
     p->views->n_stopped[p->topic]--;
     p->stop.is_stopped = false;

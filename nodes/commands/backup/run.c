@@ -15,9 +15,10 @@
 #include "nodes/commands/backup/backup.h"
 #include "nodes/commands/restore/hold.h"
 
-#define DAY_MS       86400000ll
-#define RETRY_MS     2000  /* after a failed pass, unless the interval is shorter */
-#define COMPLAINT_MS 60000 /* between two reports of the same failure */
+#define DAY_MS           86400000ll
+#define SNAPSHOT_WAIT_NS UINT64_C(60000000000) /* with --once, behind lost records */
+#define RETRY_MS         2000  /* after a failed pass, unless the interval is shorter */
+#define COMPLAINT_MS     60000 /* between two reports of the same failure */
 
 struct run {
     struct cli_cluster cluster;
@@ -247,7 +248,12 @@ static enum cli_exit failure(const struct run *r, int code, const struct error *
 static enum cli_exit run_once(struct run *r)
 {
     struct error err;
+    const uint64_t give_up_ns = blocking_now_ns() + SNAPSHOT_WAIT_NS;
     int rc = pass(r, INT64_MAX, &err);
+    while (rc != 0 && writer_awaits_snapshots(r->writer) && blocking_now_ns() < give_up_ns &&
+           source_sleep(r->source, RETRY_MS) == 0) {
+        rc = pass(r, INT64_MAX, &err);
+    }
     if (rc != 0 && r->interrupted) {
         return cli_fail(CLI_FAILED, "interrupted; the same command continues the backup");
     }

@@ -1,6 +1,7 @@
-/* Copies the surviving records into the log of the new cluster. */
+/* Copies the surviving records into the new log. */
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "nodes/commands/recover/recover.h"
 #include "proto/event_topics.h"
@@ -16,6 +17,7 @@
 _Static_assert(FOUNDING_OFFSET_GAP % LAG_JUMP == 0, "the gap must not count as lag");
 
 struct copy {
+    struct recovery *recovery;
     const struct survivors *survivors;
     const struct remains *transactions;
     struct log_writer *writer;
@@ -165,50 +167,85 @@ static int64_t known_end(const struct survivors *s, const struct survivor_partit
     return end;
 }
 
+static bool is_catalog(const struct survivor_partition *p)
+{
+    return strcmp(p->topic, SNAPSHOT_TOPIC) == 0 && p->partition == SNAPSHOT_CATALOG;
+}
+
+/* Behind the unused offsets. */
+static int close_partition(struct copy *c, const struct survivor_partition *p, struct error *err)
+{
+    const enum view_topic topic = recover_view_of(p);
+    if (strcmp(p->topic, CONFIG_TOPIC_GROUPS) == 0) {
+        return close_groups(c, p, err);
+    }
+    if (strcmp(p->topic, SNAPSHOT_TOPIC) == 0) {
+        return recover_put_snapshots(c->recovery, p, c->writer, err);
+    }
+    if (topic == VIEW_TOPICS) {
+        return 0;
+    }
+    if (p->view_offset == 0) {
+        return repeat_level(c, err);
+    }
+    c->level = MAX(c->level, views_rules(c->recovery->views, topic, p->partition));
+    int rc = topic == VIEW_PRIVATE ? recover_put_private(c->recovery, p, c->writer, err) : 0;
+    return rc == 0 ? repeat_level(c, err) : rc;
+}
+
 static int write_partition(struct copy *c, const struct survivor_partition *p, struct error *err)
 {
     const struct survivors *s = c->survivors;
-    bool folded = p->number == 0 && view_topic_named(p->topic) != VIEW_TOPICS;
-    survivors_batch_cb copy = folded ? copy_folded_batch : copy_batch;
-    if (strcmp(p->topic, SNAPSHOT_TOPIC) == 0 && p->partition == SNAPSHOT_CATALOG) {
+    survivors_batch_cb copy = recover_view_of(p) != VIEW_TOPICS ? copy_folded_batch : copy_batch;
+    if (is_catalog(p) && c->recovery->n_names == 0) {
         copy = copy_notes;
     }
     int rc = survivors_read(s, p, copy, c, err);
     /* The end of a topic of events says that all earlier events are stored. */
     if (rc == 0 && event_topic_source(p->topic) == NULL) {
-        rc = log_writer_skip_to(c->writer, LOG_OFFSET(known_end(s, p) + FOUNDING_OFFSET_GAP), err);
+        const int64_t used = MAX(known_end(s, p), recover_view_offset(c->recovery, p));
+        rc = log_writer_skip_to(c->writer, LOG_OFFSET(used + FOUNDING_OFFSET_GAP), err);
     }
-    if (rc == 0 && folded) {
-        rc = repeat_level(c, err);
-    }
-    if (rc == 0 && strcmp(p->topic, CONFIG_TOPIC_GROUPS) == 0) {
-        rc = close_groups(c, p, err);
+    if (rc == 0) {
+        rc = close_partition(c, p, err);
     }
     return rc == 0 ? ending_log_finish(&c->log, err) : rc;
 }
 
-int recover_copy(const struct survivors *s, const struct remains *transactions, struct founding *f,
-                 struct error *err)
+static int copy_partition(struct recovery *r, const struct survivor_partition *p,
+                          struct founding *f, struct error *err)
 {
+    struct copy c = {.recovery = r,
+                     .survivors = r->survivors,
+                     .transactions = r->transactions,
+                     .now_ms = env_wall_ms(r->survivors->env),
+                     .level = VIEW_RULES_1};
+    if (p->is_untouched) {
+        return 0;
+    }
+    if (p->partition == 0 && r->n_names == 0) {
+        printf("copying %s\n", p->topic);
+        (void)fflush(stdout);
+    }
+    int rc = founding_partition(f, p->topic, p->partition, LOG_OFFSET(p->start), &c.writer, err);
+    if (rc != 0) {
+        return rc;
+    }
+    c.log = (struct ending_log){.writer = c.writer,
+                                .judge = remains_judge(r->transactions),
+                                .whole = remains_scan(r->transactions, p)};
+    rc = founding_end_log(c.writer, write_partition(&c, p, err), err);
+    ending_log_close(&c.log);
+    return rc;
+}
+
+int recover_copy(struct recovery *r, struct founding *f, struct error *err)
+{
+    const struct survivors *s = r->survivors;
+    const struct survivor_partition *catalog = recover_find(s, SNAPSHOT_TOPIC, SNAPSHOT_CATALOG);
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < s->n_partitions; i++) {
-        const struct survivor_partition *p = &s->partitions[i];
-        struct copy c = {.survivors = s,
-                         .transactions = transactions,
-                         .now_ms = env_wall_ms(s->env),
-                         .level = VIEW_RULES_1};
-        if (p->partition == 0) {
-            printf("copying %s\n", p->topic);
-            (void)fflush(stdout);
-        }
-        rc = founding_partition(f, p->topic, p->partition, LOG_OFFSET(p->start), &c.writer, err);
-        if (rc == 0) {
-            c.log = (struct ending_log){.writer = c.writer,
-                                        .judge = remains_judge(transactions),
-                                        .whole = remains_scan(transactions, p)};
-            rc = founding_end_log(c.writer, write_partition(&c, p, err), err);
-            ending_log_close(&c.log);
-        }
+        rc = &s->partitions[i] != catalog ? copy_partition(r, &s->partitions[i], f, err) : 0;
     }
-    return rc;
+    return rc == 0 && catalog != NULL ? copy_partition(r, catalog, f, err) : rc;
 }

@@ -1,8 +1,10 @@
-/* weir cluster recover: founds a new cluster from what is left of one. */
+/* weir cluster recover: founds a new cluster from what is left of one. With --partition, it
+ * writes only those partitions again, and the cluster stays. */
 #include "nodes/commands/recover/recover.h"
 
 #include <errno.h>
 #include <inttypes.h>
+#include <sodium.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -13,6 +15,7 @@
 #include "clients/cli/confirm.h"
 #include "nodes/bootstrap/folder.h"
 #include "nodes/bootstrap/start.h"
+#include "nodes/commands/backup/backup.h"
 #include "nodes/commands/cluster/cluster.h"
 #include "nodes/homes/table.h"
 
@@ -20,6 +23,10 @@ struct arguments {
     const char *config_path;
     const char *from[SURVIVORS_MAX - 1];
     unsigned n_from;
+    const char *partitions[RECOVER_PARTITIONS_MAX];
+    unsigned n_partitions;
+    const char *location, *key_path;
+    struct backup_key key;
     bool yes, join;
 };
 
@@ -32,11 +39,29 @@ static void take_folder(struct cli_parser *p, char *text)
     a->from[a->n_from++] = text;
 }
 
+static void take_partition(struct cli_parser *p, char *text)
+{
+    struct arguments *a = p->args;
+    if (a->n_partitions == RECOVER_PARTITIONS_MAX) {
+        cli_refuse(p, "--partition: more than %d partitions", RECOVER_PARTITIONS_MAX);
+    }
+    a->partitions[a->n_partitions++] = text;
+}
+
 static void check_arguments(struct cli_parser *p)
 {
     const struct arguments *a = p->args;
     if (a->join && a->n_from > 0) {
         cli_refuse(p, "--join and --from exclude each other");
+    }
+    if (a->n_partitions > 0 && (a->join || a->n_from > 0)) {
+        cli_refuse(p, "--partition excludes --join and --from");
+    }
+    if (a->location != NULL && a->key_path == NULL) {
+        cli_refuse(p, "--backup needs --key");
+    }
+    if (a->key_path != NULL && a->n_partitions == 0) {
+        cli_refuse(p, "--key needs --partition; `weir restore` restores the whole site");
     }
 }
 
@@ -44,7 +69,16 @@ static void check_arguments(struct cli_parser *p)
 static const struct cli_option options[] = {
     {"--from", "FOLDER", "Also use this copy of another survivor's data folder; may be repeated",
      .take = take_folder},
-    {"--yes", NULL, "Confirm without a prompt that all other nodes are stopped", CLI_FLAG(yes)},
+    {"--partition", "TOPIC-N",
+     "On a site's only node with the log: recover only this partition; may be repeated",
+     .take = take_partition},
+    {"--key", "FILE",
+     "With --partition: restore lost records from the backup, with its private key",
+     CLI_TEXT(key_path)},
+    {"--backup", "TARGET", "With --key: the backup (default: that of backup.env)",
+     CLI_TEXT(location)},
+    {"--yes", NULL, "Confirm without a prompt the loss, and that all other nodes are stopped",
+     CLI_FLAG(yes)},
     {"--join", NULL,
      "On the other survivors, afterwards: discard this node's old log, and keep its video",
      CLI_FLAG(join)},
@@ -137,7 +171,7 @@ static bool has_replica(const struct survivors *s)
     return false;
 }
 
-static int prepare(struct survivors *s, struct founding *f, struct error *err)
+static int scan(struct survivors *s, struct founding *f, struct error *err)
 {
     int rc = founding_check(s->config, err);
     founding_inherit(f, s->former);
@@ -145,7 +179,6 @@ static int prepare(struct survivors *s, struct founding *f, struct error *err)
         rc = founding_topic(f, s->topics[i].name, s->topics[i].partitions, err);
     }
     rc = rc == 0 ? survivors_scan(s, err) : rc;
-    rc = rc == 0 ? recover_plan_snapshots(s, err) : rc;
     if (rc == 0 && !has_replica(s)) {
         return error_set(err, WEIR_ENOTFOUND,
                          "%.100s has no records: run the command on a node whose disk has "
@@ -173,20 +206,54 @@ static int remove_former_homes(struct survivors *s, struct error *err)
     return 0;
 }
 
-static enum cli_exit found(const struct arguments *a, const struct survivors *s,
-                           const struct remains *transactions, struct founding *f)
+static int choose_sources(const struct arguments *a, struct recovery *r, struct backup **ret_backup,
+                          struct error *err)
 {
+    struct survivors *s = r->survivors;
+    const struct target_options target = {a->location, s->env, s->config};
+    int rc = recover_choose_named(r, err);
+    if (rc != 0 || a->key_path == NULL) {
+        return rc;
+    }
+    rc = backup_open(&target, &a->key, ret_backup, err);
+    return rc == 0 ? recover_use_backup(s, *ret_backup, err) : rc;
+}
+
+static int plan(struct recovery *r, struct error *err)
+{
+    recover_open_views(r);
+    recover_plan_private(r);
+    int rc = recover_plan_snapshots(r, err);
+    if (rc == 0) {
+        rc = remains_read(r->survivors, &r->transactions, err);
+    }
+    if (rc == 0) {
+        recover_choose_dependents(r);
+    }
+    return rc;
+}
+
+/* The commit may delete the views' folder. */
+static int write_log(struct recovery *r, struct founding *f, struct error *err)
+{
+    int rc = recover_copy(r, f, err);
+    recover_close_views(r);
+    return rc;
+}
+
+static enum cli_exit found(const struct arguments *a, struct recovery *r, struct founding *f)
+{
+    struct survivors *s = r->survivors;
     struct error err = {0};
     struct founding_cluster former = s->cluster;
     uint64_t id = 0;
-    recover_report(s, transactions);
     enum cli_exit rv = confirm(a, "Are all other nodes stopped, and will they stay so?");
     if (rv != CLI_OK) {
         return rv;
     }
     founding_above_term(f, s->term);
     former.meta_offset.v += FOUNDING_OFFSET_GAP;
-    if (recover_copy(s, transactions, f, &err) != 0 ||
+    if (remove_former_homes(s, &err) != 0 || write_log(r, f, &err) != 0 ||
         founding_commit(f, &former, &id, &err) != 0) {
         return cli_fail(CLI_FAILED, "%s; remove the cause, and run the command again", err.text);
     }
@@ -197,19 +264,41 @@ static enum cli_exit found(const struct arguments *a, const struct survivors *s,
     return CLI_OK;
 }
 
+static enum cli_exit replace_partitions(const struct arguments *a, struct recovery *r,
+                                        struct founding *f)
+{
+    struct error err = {0};
+    enum cli_exit rv = confirm(a, "Do you accept that?");
+    if (rv != CLI_OK) {
+        return rv;
+    }
+    if (founding_above_votes(f, r->survivors->term, &err) != 0 || write_log(r, f, &err) != 0 ||
+        founding_commit_replicas(f, &err) != 0) {
+        return cli_fail(CLI_FAILED, "%s; remove the cause, and run the command again", err.text);
+    }
+    printf("Recovered. Start node %s.\n", r->survivors->config->node_name);
+    return CLI_OK;
+}
+
 static enum cli_exit recover(const struct arguments *a, struct survivors *s, struct founding *f)
 {
     struct error err = {0};
-    struct remains *transactions = NULL;
+    struct recovery r = {.survivors = s, .names = a->partitions, .n_names = a->n_partitions};
+    struct backup *backup = NULL;
+    enum cli_exit rv = CLI_OK;
     if (founding_is_replaced(s->config->data_dir)) {
         return cli_fail(CLI_FAILED, FOUNDING_REPLACED_TEXT);
     }
-    if (prepare(s, f, &err) != 0 || remove_former_homes(s, &err) != 0 ||
-        remains_read(s, &transactions, &err) != 0) {
-        return cli_fail(CLI_FAILED, "%s", err.text);
+    if (scan(s, f, &err) != 0 || choose_sources(a, &r, &backup, &err) != 0 || plan(&r, &err) != 0) {
+        rv = cli_fail(CLI_FAILED, "%s", err.text);
+    } else {
+        recover_report(&r);
+        rv = r.n_names > 0 ? replace_partitions(a, &r, f) : found(a, &r, f);
     }
-    enum cli_exit rv = found(a, s, transactions, f);
-    remains_free(transactions);
+    recover_close_views(&r);
+    snapshot_catalog_close(&r.taken);
+    remains_free(r.transactions);
+    backup_close(backup);
     return rv;
 }
 
@@ -257,23 +346,45 @@ static enum cli_exit run(const struct arguments *a, struct survivors *s)
     return rv;
 }
 
+/* Before the process becomes the node's user, who should not be able to read the key. */
+static enum cli_exit load_backup_access(struct arguments *a)
+{
+    struct error err = {0};
+    if (backup_env_use(a->config_path, NULL, &a->location) != CLI_OK) {
+        return CLI_USAGE;
+    }
+    if (backup_key_load(a->key_path, BACKUP_KEY_PRIVATE, &a->key, &err) != 0) {
+        return cli_fail(CLI_FAILED, "%s", err.text);
+    }
+    return CLI_OK;
+}
+
 static int run_recover(const struct cli_call *call)
 {
-    const struct arguments *a = call->args;
+    struct arguments *a = call->args;
     struct config config;
     struct survivors s = {.config = &config};
     enum cli_exit rv = cli_config_load(a->config_path, &config);
-    return (int)(rv == CLI_OK ? run(a, &s) : rv);
+    if (rv == CLI_OK && a->key_path != NULL) {
+        rv = load_backup_access(a);
+    }
+    if (rv == CLI_OK) {
+        rv = run(a, &s);
+    }
+    sodium_memzero(&a->key, sizeof(a->key));
+    return (int)rv;
 }
 
 const struct cli_command cluster_recover_command = {
     .name = "recover",
-    .summary = "continue after most disks were lost",
+    .summary = "continue after disks or records were lost",
     .doc = "Continue with the data of this node, after most disks were permanently lost. Stop all "
            "nodes, and run it on one survivor. It lists what may be lost, asks for a confirmation, "
            "and creates a cluster with a new id for the cluster.node lines. Then start this node, "
            "and the others with empty data folders.",
-    .notes = "It needs free space for a copy of the log. After an interruption, run it again.",
+    .notes =
+        "With --partition, the cluster keeps its id, its views and its backup. "
+        "It needs free space for a copy of what it recovers. After an interruption, run it again.",
     CLI_OPTIONS(options),
     .hint = "name other data folders with --from",
     .run = run_recover,

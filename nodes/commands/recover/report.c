@@ -11,10 +11,25 @@ static struct cli_text time_text(int64_t ms)
     return ms != 0 && t.text[0] != '\0' ? t : (struct cli_text){"none"};
 }
 
+static bool has_hole(const struct survivor_partition *p)
+{
+    return p->missing > 0 && p->missing_to > p->view_offset;
+}
+
+static bool is_incomplete(const struct survivor_partition *p)
+{
+    return p->folder == NULL || has_hole(p) || p->has_damaged_end;
+}
+
 static void print_partition(const struct survivor_partition *p)
 {
     char name[WEIR_TOPIC_NAME_SIZE + 16];
     (void)snprintf(name, sizeof(name), "%s-%u", p->topic, p->partition);
+    if (p->folder == NULL && p->view_offset > 0) {
+        printf("%-20s LOST behind this node's view, which is kept up to offset %" PRId64 "\n", name,
+               p->view_offset);
+        return;
+    }
     if (p->has_snapshot_only) {
         printf("%-20s LOST behind its last snapshot, at offset %" PRId64 "\n", name, p->end);
         return;
@@ -24,7 +39,13 @@ static void print_partition(const struct survivor_partition *p)
         return;
     }
     printf("%-20s %-12" PRId64 " %-21s %s", name, p->end, time_text(p->newest_ms).text, p->folder);
-    if (p->missing > 0) {
+    if (p->restored > 0) {
+        printf("  RESTORED: %" PRId64 " offsets from the backup", p->restored);
+    }
+    if (p->view_offset > 0) {
+        printf("  KEPT: this node's view, up to offset %" PRId64, p->view_offset);
+    }
+    if (has_hole(p)) {
         printf("  DAMAGED: up to %" PRId64 " earlier records are lost", p->missing);
     }
     if (p->has_damaged_end) {
@@ -63,16 +84,36 @@ static void print_torn(const struct remains *transactions)
     }
 }
 
-void recover_report(const struct survivors *s, const struct remains *transactions)
+static void print_loss_of_partitions(const struct recovery *r)
 {
+    printf("\nThese partitions are written again. All others stay as they are.\n"
+           "What may be lost:\n"
+           "- Records behind these ends, and those that are marked LOST or DAMAGED. Bans,\n"
+           "  revocations and erasures among them are undone, and payments are missing.\n");
+    print_torn(r->transactions);
+    if (r->survivors->backup.read == NULL) {
+        printf("If you have a backup, add --key FILE to restore records from it. If you give up\n"
+               "records that it has, it differs from the log, and needs a new, empty target.\n");
+    }
+}
+
+void recover_report(const struct recovery *r)
+{
+    const struct survivors *s = r->survivors;
     int64_t newest_ms = 0;
     size_t incomplete = 0;
     printf("%-20s %-12s %-21s %s\n", "partition", "ends at", "last record", "from");
     for (size_t i = 0; i < s->n_partitions; i++) {
         const struct survivor_partition *p = &s->partitions[i];
-        print_partition(p);
+        if (!p->is_untouched) {
+            print_partition(p);
+        }
         newest_ms = p->newest_ms > newest_ms ? p->newest_ms : newest_ms;
-        incomplete += p->folder == NULL || p->missing > 0 || p->has_damaged_end;
+        incomplete += is_incomplete(p);
+    }
+    if (r->n_names > 0) {
+        print_loss_of_partitions(r);
+        return;
     }
     printf(
         "\nWhat may be lost:\n"
@@ -84,7 +125,7 @@ void recover_report(const struct survivors *s, const struct remains *transaction
     if (incomplete > 0) {
         printf("- Records of the %zu partitions that are marked LOST or DAMAGED.\n", incomplete);
     }
-    print_torn(transactions);
+    print_torn(r->transactions);
     printf("If another node's disk has survived, copy its data folder here and add --from FOLDER.\n"
            "\n");
     print_members(s);

@@ -3,14 +3,11 @@
  * Their old partitions are folded to the end, with the closing records, but not written. The state
  * is then split (views/split.h). Each new partition gets a snapshot, and a log that has only its
  * mark. The mark's offset is above all old ones, so epochs and the ids of messages stay valid. */
-#include <string.h>
 #include <sys/param.h>
 
 #include "nodes/commands/restore/restore.h"
-#include "views/snapshot/pack.h"
+#include "nodes/commands/restore/snapshot_log.h"
 #include "views/split.h"
-
-#define CHUNK_BYTES_MAX (256u << 10)
 
 /* --- Checks --- */
 
@@ -101,61 +98,17 @@ int partitions_split(struct restore *r, enum view_topic topic, struct error *err
 
 /* --- Their snapshots --- */
 
-static int write_chunks(const struct restore *r, struct snapshot_packer *packer,
-                        struct log_writer *writer, struct error *err)
-{
-    char key[SNAPSHOT_KEY_SIZE];
-    size_t bytes_max = MIN((size_t)r->config->log_batch_kib_max * 1024 / 2, CHUNK_BYTES_MAX);
-    struct bytes chunk;
-    snapshot_chunk_key(snapshot_packer_result(packer), key);
-    bytes_init(&chunk, CHUNK_BYTES_MAX);
-    int rc = 0;
-    while (rc == 0 && (rc = snapshot_packer_next(packer, bytes_max, &chunk, err)) == 1) {
-        const struct batch_record record = {.offset = log_writer_next(writer),
-                                            .timestamp_ms = r->info->newest_ms,
-                                            .key = (const uint8_t *)key,
-                                            .key_len = (int32_t)strlen(key),
-                                            .value = chunk.data,
-                                            .value_len = (int32_t)chunk.len};
-        rc = log_writer_record(writer, &record, err);
-    }
-    bytes_close(&chunk);
-    return rc;
-}
-
-/* `place` has the topic, the partition and the partition of the chunks. */
-static int write_snapshot(struct restore *r, const struct snapshot *place,
-                          struct log_writer *writer, struct error *err)
-{
-    int64_t first_chunk = log_writer_next(writer).v;
-    struct snapshot_packer *packer = snapshot_packer_new(r->split, place->topic, place->partition);
-    if (packer == NULL) {
-        return error_set(err, WEIR_ENOMEM, "no memory for a snapshot");
-    }
-    int rc = write_chunks(r, packer, writer, err);
-    struct snapshot_note note = {.step = SNAPSHOT_CONFIRMED,
-                                 .snapshot = *snapshot_packer_result(packer)};
-    snapshot_packer_free(packer);
-    note.snapshot.mark_ms = r->last_ms;
-    note.snapshot.chunk_partition = place->chunk_partition;
-    note.snapshot.first_chunk = first_chunk;
-    note.snapshot.last_chunk = log_writer_next(writer).v - 1;
-    if (rc == 0 && snapshot_catalog_fold(&r->snapshots, &note) != 0) {
-        return error_set(err, WEIR_ENOMEM, "no memory for the snapshots");
-    }
-    return rc;
-}
-
 int partitions_write_snapshots(struct restore *r, const struct backup_partition *chunks,
                                struct log_writer *writer, struct error *err)
 {
-    struct snapshot place = {.chunk_partition = chunks->partition};
+    const struct snapshot_log log = {r->config, writer, r->info->newest_ms};
+    struct snapshot place = {.mark_ms = r->last_ms, .chunk_partition = chunks->partition};
     int rc = 0;
     for (place.topic = 0; place.topic < VIEW_TOPICS; place.topic++) {
         uint32_t n = partitions_splits(r, place.topic) ? r->partitions : 0;
         for (place.partition = chunks->partition - 1; rc == 0 && place.partition < n;
              place.partition += chunks->n_partitions - 1) {
-            rc = write_snapshot(r, &place, writer, err);
+            rc = snapshot_log_put_chunks(&log, r->split, &place, &r->snapshots, err);
         }
     }
     return rc;

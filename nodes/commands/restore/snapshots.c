@@ -1,8 +1,7 @@
 /* The snapshots of a restored cluster: for each partition, the two newest ones before T that the
  * backup has completely. A later one would bring back what the restore has undone. */
-#include <string.h>
-
 #include "nodes/commands/restore/restore.h"
+#include "nodes/commands/restore/snapshot_log.h"
 
 #define STOP 1 /* ends a walk over the backup */
 
@@ -118,23 +117,9 @@ static int write_note(const struct writing *w, const struct snapshot *snapshot,
                       const struct batch_record *unused)
 {
     const struct restore *r = w->restore;
-    const struct snapshot_note note = {
-        .step = SNAPSHOT_CONFIRMED, .node = config_self(r->config)->id, .snapshot = *snapshot};
-    char key[SNAPSHOT_KEY_SIZE];
-    struct bytes value;
+    const struct snapshot_log log = {r->config, w->writer, r->info->newest_ms};
     (void)unused;
-    bytes_init(&value, SNAPSHOT_NOTE_MAX);
-    snapshot_note_encode(&note, key, &value);
-    const struct batch_record record = {.offset = log_writer_next(w->writer),
-                                        .timestamp_ms = r->info->newest_ms,
-                                        .key = (const uint8_t *)key,
-                                        .key_len = (int32_t)strlen(key),
-                                        .value = value.data,
-                                        .value_len = (int32_t)value.len};
-    int rc = bytes_error(&value) == 0 ? log_writer_record(w->writer, &record, w->err)
-                                      : error_set(w->err, WEIR_ENOMEM, "no memory for a note");
-    bytes_close(&value);
-    return rc;
+    return snapshot_log_put_note(&log, SNAPSHOT_CONFIRMED, snapshot, w->err);
 }
 
 static int write_own_chunk(const struct writing *w, const struct snapshot *snapshot,

@@ -340,6 +340,7 @@ chat.rate_ms = 0`;
   }
 
   // The survivor's `chat` and `ledger` are older than the catalog, and its `accounts` is gone.
+  // So are its views, which would have everything.
   await sayAndTrim('early');
   const old = join(cluster.dir, 'old');
   cpSync(data(n1, 'log'), old, { recursive: true });
@@ -350,6 +351,7 @@ chat.rate_ms = 0`;
     rmSync(data(n1, 'log', name), { recursive: true });
   }
   for (const name of ['chat-0', 'ledger-0']) renameSync(join(old, name), data(n1, 'log', name));
+  rmSync(data(n1, 'views'), { recursive: true });
   await recover(n1, ['--yes'], 0, /^accounts-0 +LOST behind its last snapshot/m);
 
   await start();

@@ -63,7 +63,8 @@ test('a missing folder keeps its partition offline, until it is back', async () 
   assert.equal(await ledger(), earlier);
 });
 
-test('a recovery accepts the loss of a partition, and keeps the others', async () => {
+test('a recovery of the whole node keeps the view of a lost partition', async () => {
+  const earlier = await ledger();
   await restartAfter(() => {
     const folder = pathOf('log/ledger-0');
     for (const name of readdirSync(folder)) if (name.endsWith('.log')) rmSync(join(folder, name));
@@ -71,8 +72,8 @@ test('a recovery accepts the loss of a partition, and keeps the others', async (
   await damageProblem('records');
   await restartAfter(() => cluster.run(node, 'cluster', 'recover', '--yes'));
   await cluster.ready();
+  assert.equal(await ledger(), earlier);
   await cluster.cli('sub', 'grant', 'cem', 'ada', '--tier=1', '--key=second');
-  assert.doesNotMatch(await ledger(), /first/);
   const { problems } = JSON.parse(await cluster.cli('cluster', 'status', '--json'));
   assert.deepEqual(
     problems.filter(({ kind }) => kind === 'damage'),

@@ -11,6 +11,7 @@
 
 #include "clients/log/binding.h"
 #include "clients/log/by_batch.h"
+#include "clients/log/losses.h"
 #include "clients/log/together.h"
 #include "proto/messages.h"
 #include "proto/rules.pb-c.h"
@@ -146,6 +147,11 @@ static void run(struct env_defer *d)
         if (t->consuming && fake_log.range) {
             t->events.failed(t->events.data, (struct weir_consumer *)(void *)t, WEIR_ERANGE,
                              "not there");
+        }
+        if (t->consuming && fake_log.is_lost) {
+            t->events.failed(t->events.data, (struct weir_consumer *)(void *)t, WEIR_ECORRUPT,
+                             "lost");
+            continue;
         }
         if (t->consuming && t->events.caught_up != NULL && t->sent == t->n) {
             t->events.caught_up(t->events.data, (struct weir_consumer *)(void *)t, t->n);
@@ -289,6 +295,32 @@ bool together_with_last(struct weir_client *client, const char *topic, uint32_t 
     (void)partition;
     (void)bytes;
     return !fake_log.full_batches;
+}
+
+/* These four replace all of losses.c. */
+void consumer_fail_at_losses(struct weir_consumer *c)
+{
+    (void)c;
+}
+
+void consumer_skip_losses(struct weir_consumer *c)
+{
+    (void)c;
+}
+
+bool consumer_has_met_loss(struct weir_consumer *c, int64_t *ret_end)
+{
+    (void)c;
+    *ret_end = 0;
+    return fake_log.is_lost;
+}
+
+bool client_has_one_replica(struct weir_client *client, const char *topic, uint32_t partition)
+{
+    (void)client;
+    (void)topic;
+    (void)partition;
+    return false;
 }
 
 int __wrap_weir_consume(struct weir_client *client, const char *topic, uint32_t partition,

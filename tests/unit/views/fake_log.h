@@ -12,6 +12,7 @@ struct fake_log {
     bool ack_first;               /* the acknowledgement comes before the record; else after it */
     bool twice;                   /* every record is stored twice; the second one is acknowledged */
     bool range;                   /* consumers fail with WEIR_ERANGE */
+    bool is_lost;                 /* consumers meet lost records */
     bool no_topics;               /* topics are unknown */
     bool hold_offsets;            /* weir_offsets does not answer until fake_log_release */
     bool wall_clock;              /* records get the real time; else they are one second apart */

@@ -212,6 +212,24 @@ static void offset_out_of_range__is_retried(void **state)
     close_views();
 }
 
+static void lost_records__stop_the_fold_until_a_replica_has_them(void **state)
+{
+    struct made m;
+    (void)state;
+    open_views();
+    make_user(&m, "alice");
+    RUN_UNTIL(m.done);
+    close_views();
+    fake_log.is_lost = true;
+    open_views();
+    RUN_UNTIL(views_running_are_ready(views));
+    assert_non_null(strstr(views_stop_of(views, VIEW_ACCOUNTS, 0)->text, "lost records"));
+    assert_int_equal(views_offset(views, VIEW_ACCOUNTS, 0), 1);
+    fake_log.is_lost = false;
+    RUN_UNTIL(views_next_stop(views, NULL) == NULL);
+    close_views();
+}
+
 static void close__answers_waiting_requests(void **state)
 {
     struct made waiting, folded;
@@ -387,6 +405,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(store__that_fails_after_writing_loses_no_event, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(offset_out_of_range__is_retried, setup, teardown),
+        cmocka_unit_test_setup_teardown(lost_records__stop_the_fold_until_a_replica_has_them, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(close__answers_waiting_requests, setup, teardown),
         cmocka_unit_test_setup_teardown(close__does_not_wait_for_requests_at_the_client, setup,
                                         teardown),

@@ -8,6 +8,7 @@
 #include <sys/param.h>
 
 #include "consensus/contact.h"
+#include "consensus/outage.h"
 #include "log/transactions/stable.h"
 #include "nodes/broker/kafka/handlers.h"
 #include "nodes/broker/kafka/records/aborted_list.h"
@@ -233,7 +234,9 @@ static size_t read_batches(struct source *s, int64_t *offset, size_t bytes_max, 
                  : partition_fetch_stable(p, FETCH_FROM_RECORDS, next, most, out, &s->job->aborted,
                                           &next, &err);
     if (rv != 0) {
-        set_error(s, RECORDS_READ_ERROR);
+        /* Clients retry the usual error in silence, and no other leader would help. */
+        const bool is_lost = rv == WEIR_ECORRUPT && group_has_no_good_copy(s->replica->group);
+        set_error(s, is_lost ? KAFKA_CORRUPT_MESSAGE : RECORDS_READ_ERROR);
         return 0;
     }
     *offset = next.v;

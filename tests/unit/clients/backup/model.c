@@ -130,8 +130,12 @@ static int read_batches(struct source *s, const struct source_range *range, stru
                         struct error *err)
 {
     const struct model_log *log = log_of(range);
-    (void)s;
     assert_true(has_leader(range));
+    s->lost_to =
+        range->start >= log->lost_start && range->start < log->lost_end ? log->lost_end : 0;
+    if (s->lost_to != 0) {
+        return error_set(err, WEIR_ECORRUPT, "%s has lost records", range->topic);
+    }
     if (model.trims && range->start < log->start) {
         return error_set(err, WEIR_ERANGE, "trimmed");
     }
@@ -152,6 +156,9 @@ static int read_batches(struct source *s, const struct source_range *range, stru
         const struct model_record *r = &log->records[i];
         struct batch_builder builder;
         size_t at = out->len;
+        if (i >= log->lost_start && i < log->lost_end) {
+            break;
+        }
         memset(value, (uint8_t)i, r->size);
         if (model.client_ms != 0) {
             put_client_entry(i, r, out);

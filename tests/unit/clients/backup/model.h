@@ -27,6 +27,7 @@ extern const char *const model_topics[MODEL_TOPICS];
 
 struct model_log {
     int64_t start, end;
+    int64_t lost_start, lost_end;     /* these offsets are damaged in every replica */
     int64_t packed_start, packed_end; /* these offsets are one batch without records */
     struct model_record {
         int64_t ms;

@@ -1,4 +1,5 @@
 /* Where a pass ends while programs write, and what it uploads while none does. */
+#include <stdio.h>
 #include <string.h>
 
 #include "clients/backup/lease.h"
@@ -233,6 +234,69 @@ static void record_or_deletion_on_an_idle_site__is_stored_by_the_next_pass(void 
     assert_int_equal(stored("orders@1", 0).whole_from, 1);
 }
 
+/* --- Records that the log has lost --- */
+
+static void append_keys(enum model_topic topic, unsigned n)
+{
+    for (unsigned i = 0; i < n; i++) {
+        char key[16];
+        (void)snprintf(key, sizeof(key), "key%u", (unsigned)model.logs[topic].end);
+        model_append(topic, key, 10);
+    }
+}
+
+static void lose(enum model_topic topic, int64_t start, int64_t end)
+{
+    model.logs[topic].lost_start = start;
+    model.logs[topic].lost_end = end;
+}
+
+static int64_t count_stored(enum model_topic topic)
+{
+    struct backup *b = model_open();
+    const int64_t n = model_check(b, topic);
+    backup_close(b);
+    return n;
+}
+
+static void loss_in_a_topic_without_snapshots__is_named_and_left_out(void **state)
+{
+    (void)state;
+    append_keys(PRIVATE, 10);
+    lose(PRIVATE, 3, 5);
+    model_pass(0);
+    assert_non_null(strstr(model.warning, "private has lost records"));
+    assert_int_equal(count_stored(PRIVATE), 8);
+}
+
+static void loss_of_copied_records__takes_none_from_the_backup(void **state)
+{
+    (void)state;
+    append_keys(PRIVATE, 10);
+    model_pass(0);
+    lose(PRIVATE, 3, 10);
+    model_stop();
+    for (unsigned day = 1; day <= 20; day++) {
+        append_keys(PRIVATE, 1);
+        model_pass(DAY_MS);
+        assert_int_equal(count_stored(PRIVATE), 10 + day);
+    }
+}
+
+static void loss_that_no_snapshot_covers__completes_no_pass(void **state)
+{
+    (void)state;
+    append_keys(LEDGER, 2);
+    model_pass(0);
+    append_keys(LEDGER, 8);
+    lose(LEDGER, 3, 5);
+    model.now_ms += 1000;
+    assert_int_equal(model_try_pass(), WEIR_EUNAVAILABLE);
+    assert_non_null(strstr(model.err.text, "ledger-0: no snapshot covers"));
+    assert_true(writer_awaits_snapshots(model.writer));
+    assert_int_equal(count_stored(LEDGER), 2);
+}
+
 #define TEST_WITH(setup, test) cmocka_unit_test_setup_teardown(test, setup, model_teardown)
 
 int main(void)
@@ -243,6 +307,9 @@ int main(void)
         TEST_WITH(busy_setup, results_without_a_leader__hold_the_positions_back),
         TEST_WITH(busy_setup, partition_that_is_created_during_a_pass__is_in_it),
         TEST_WITH(busy_setup, topic_with_a_compaction_lag__keeps_its_versions),
+        TEST_WITH(model_setup, loss_in_a_topic_without_snapshots__is_named_and_left_out),
+        TEST_WITH(model_setup, loss_of_copied_records__takes_none_from_the_backup),
+        TEST_WITH(model_setup, loss_that_no_snapshot_covers__completes_no_pass),
         TEST_WITH(bucket_setup, idle_site__makes_less_than_50000_uploads_a_month),
         TEST_WITH(bucket_setup, record_or_deletion_on_an_idle_site__is_stored_by_the_next_pass),
     };

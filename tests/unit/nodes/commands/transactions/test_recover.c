@@ -28,7 +28,7 @@ static void cut_off(enum world_log which)
 
 static int recover(void)
 {
-    const struct survivors s = {.env = model.env, .partitions = partitions, .n_partitions = INPUT};
+    struct survivors s = {.env = model.env, .partitions = partitions, .n_partitions = INPUT};
     struct remains *remains = NULL;
     size_t cursor = 0;
     for (enum world_log i = 0; i < INPUT; i++) {
@@ -43,7 +43,8 @@ static int recover(void)
         assert_string_equal(torn.id, partitions[GROUPS_0].end > 0 ? "a" : "");
     }
     assert_false(remains_next_torn(remains, &cursor, &torn));
-    rc = recover_copy(&s, remains, NULL, &model.err);
+    rc = recover_copy(&(struct recovery){.survivors = &s, .transactions = remains}, NULL,
+                      &model.err);
     remains_free(remains);
     return rc;
 }
