@@ -92,7 +92,8 @@ static json_t *read_recent(struct api_request *req)
         return NULL;
     }
     json_t *list = api_own_json(req, json_loads(text, 0, NULL));
-    return api_check(req, list != NULL ? 0 : WEIR_ENOMEM, "follows") ? list : NULL;
+    (void)api_check(req, list != NULL ? 0 : WEIR_ENOMEM, "follows");
+    return req->answered ? NULL : list;
 }
 
 json_t *follows_fetch_recent(struct api_request *req)
