@@ -1,7 +1,10 @@
 #include "consensus/bootstrap.h"
 #include "log/damage.h"
 
+#include <stdio.h>
+
 #include "base/crc32c.h"
+#include "base/fault.h"
 #include "base/logging.h"
 #include "base/metrics.h"
 
@@ -114,13 +117,18 @@ static bool knows_last_configuration(const struct group *g)
     return at <= g->snapshot.index || at >= partition_first_index(g->partition).v;
 }
 
-/* False also if the configuration is unknown. The caller closes `ret`. */
+/* If the configuration is unknown, the cluster's members tell. The caller closes `ret`. */
 static bool is_only_member(struct group *g, struct raft_configuration *ret)
 {
     struct error why = {0};
     raft_configuration_init(ret);
-    return knows_last_configuration(g) &&
-           storage_configuration_at(g, storage_last(g), ret, &why) == 0 && ret->n == 1 &&
+    if (!knows_last_configuration(g)) {
+        char address[12];
+        (void)snprintf(address, sizeof(address), "%u", g->self_id);
+        return g->options.is_only_node &&
+               raft_configuration_add(ret, g->self_id, address, RAFT_VOTER) == 0;
+    }
+    return storage_configuration_at(g, storage_last(g), ret, &why) == 0 && ret->n == 1 &&
            members_sole_voter(g, ret);
 }
 
@@ -258,7 +266,7 @@ static int drop_old_log(struct group *g, struct error *err)
 {
     static const struct partition_begin nothing = {.first_index = {1}};
     const bool may_be_old = g->options.compact && !partition_opened_with_all_entries(g->partition);
-    if (storage_last(g) == 0 || !(g->is_old_copy || may_be_old)) {
+    if (storage_last(g) == 0 || !(g->is_old_copy || may_be_old) || fault_on("old_log_kept")) {
         return 0;
     }
     g->is_old_copy = false;

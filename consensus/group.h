@@ -33,6 +33,7 @@ struct group_options {
     const uint32_t *voters;
     unsigned n_voters;
     uint32_t first_leader; /* this founder campaigns as soon as the group is founded; 0: none */
+    bool is_only_node;     /* no other node has the log; counts if the configuration is lost */
     uint32_t heartbeat_ms, election_ms;
     bool may_sleep;              /* an idle group stops its heartbeats (consensus/sleep.c) */
     uint64_t inflight_bytes_max; /* proposed and not yet committed */

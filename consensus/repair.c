@@ -284,6 +284,10 @@ void repair_tick(struct group *g)
     }
     start_if_repaired(g);
     hand_over(g);
+    if (g->n_peers == 0 && g->phase == GROUP_UP && now_ns >= r->next_ns) {
+        r->next_ns = now_ns + REPEAT_NS;
+        partition_drop_deleted_damage(g->partition); /* as after the loss of `begin` */
+    }
     if (g->n_peers == 0 || now_ns < r->next_ns || !current_gap(g, &gap)) {
         return;
     }

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/fault.h"
 #include "base/logging.h"
 #include "base/system/damage_count.h"
 #include "consensus/group_impl.h"
@@ -48,7 +49,8 @@ static int open_votes(struct group *g, const struct partition_meta *meta, struct
 static int check_progress(struct group *g, bool was_amnesiac, struct error *err)
 {
     const raft_index last = storage_last(g);
-    if (was_amnesiac || last == 0 || !vote_log_knows_later(&g->votes, last)) {
+    if (was_amnesiac || last == 0 || !vote_log_knows_later(&g->votes, last) ||
+        fault_on("old_folder_unnoticed")) {
         return 0;
     }
     damage_count(DAMAGED_LOG);

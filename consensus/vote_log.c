@@ -433,6 +433,11 @@ bool vote_log_knows_later(const struct vote_slot *slot, uint64_t last_index)
     return e->progress != 0 && ahead != 0 && ahead <= INT32_MAX;
 }
 
+static bool has_progress_to_store(const struct entry *e)
+{
+    return e->has_new_progress && e->version > 0 && !e->lost;
+}
+
 /* True: a write follows. */
 static bool collect_progress(struct vote_log *log, uint64_t now_ns)
 {
@@ -442,7 +447,7 @@ static bool collect_progress(struct vote_log *log, uint64_t now_ns)
     log->progress_ns = now_ns;
     for (uint32_t i = 0; i < log->n_entries; i++) {
         struct entry *e = log->entries[i];
-        if (e->has_new_progress && e->version > 0 && !e->lost && list_empty(&e->dirty)) {
+        if (has_progress_to_store(e) && list_empty(&e->dirty)) {
             list_push_back(&log->dirty, &e->dirty);
         }
     }
@@ -711,6 +716,20 @@ static void vote_log_free(struct vote_log *log)
     free(log);
 }
 
+/* After a clean stop, a replica's folder that is older by even one entry is noticed. While a write
+ * that starts the other file has no result, the only good generation must stay. */
+static void store_last_progress(struct vote_log *log)
+{
+    struct error err = {0};
+    bool is_due = false;
+    for (uint32_t i = 0; i < log->n_entries; i++) {
+        is_due |= has_progress_to_store(log->entries[i]);
+    }
+    if (is_due && log->failed == 0 && !log->turning && begin_generation(log, &err) != 0) {
+        log_error("vote_log_failed", "dir=\"%s\" reason=\"%s\"", log->dir, err.text);
+    }
+}
+
 void vote_log_close(struct vote_log *log)
 {
     if (log == NULL) {
@@ -721,6 +740,7 @@ void vote_log_close(struct vote_log *log)
     }
     env_file_wait(log->file[0]);
     env_file_wait(log->file[1]);
+    store_last_progress(log);
     env_timer_stop(&log->retry);
     env_defer_cancel(&log->kick);
     log->closing = true;

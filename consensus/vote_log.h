@@ -26,7 +26,8 @@ struct vote_log;
 /* Reads the files in `dir` (created if missing) and starts a new generation, synchronously. Errors
  * name the file. Damage is not an error. */
 int vote_log_open(struct env *env, const char *dir, struct vote_log **ret_log, struct error *err);
-/* All groups must be detached. Waits for a write in progress. NULL is allowed. */
+/* All groups must be detached. Waits for a write in progress, and stores the groups' progress.
+ * NULL is allowed. */
 void vote_log_close(struct vote_log *log);
 
 enum vote_state {

@@ -457,7 +457,7 @@ static int begin_copy(struct partition *p, struct segment *seg, uint32_t n_merge
     c->fresh = (struct segment){
         .first_index = seg->first_index,
         .first_offset = seg->first_offset,
-        .salt = env_random_u64(p->env),
+        .salt = seg->salt + 1, /* segment_is_superseded */
         .s = segment_state_at_first(p, i),
         .clean = c->clean,
     };
@@ -595,6 +595,16 @@ static void step_copy(struct partition *p)
 
 /* --- Replacing the old file --- */
 
+/* Its index file says that the old file is superseded, so it must not be durable before the new. */
+static void finish_replaced(struct partition *p)
+{
+    const struct segment *fresh = &p->compact.fresh;
+    struct segment *seg = p->segments[partition_segment_at(p, fresh->first_index.v)];
+    if (seg->salt == fresh->salt && seg->closed && segment_use(p, seg, NULL) == 0) {
+        segment_finish(p, seg);
+    }
+}
+
 static void on_dir_synced(struct env_io *io, int status)
 {
     struct compact_op *op = io->data;
@@ -605,6 +615,8 @@ static void on_dir_synced(struct env_io *io, int status)
         p->compact.unsynced = false;
         if (status != 0) { /* either file may have the name now */
             partition_fail(p, status, "compaction");
+        } else {
+            finish_replaced(p);
         }
         retention_later(p);
         later(p, STEP_US);
@@ -678,10 +690,11 @@ static void step_switch(struct partition *p)
         return;
     }
     c->synced_clean = compact_clean_upto(p);
+    c->unsynced = true;
     take_place(p, seg);
     c->phase = COMPACT_CHECKING;
     c->segment = 0;
-    c->op->busy = c->unsynced = true;
+    c->op->busy = true;
     c->op->io = (struct env_io){.data = c->op};
     env_dir_sync_start(p->env, c->op->dir, &c->op->io, on_dir_synced);
 }

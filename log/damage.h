@@ -47,6 +47,10 @@ struct partition_loss {
 bool partition_next_loss(const struct partition *p, struct log_offset from,
                          struct partition_loss *ret_loss);
 
+/* For the only replica: removes leading segments that are damaged, but have only deleted records.
+ * No other log can tell the term of their last entry, and none can contradict it. */
+void partition_drop_deleted_damage(struct partition *p);
+
 /* Reports that another replica's log starts with entry `index`, so the entries before it were
  * deleted on purpose. Deletes whole segments before `index` here too, even with a gap at the start
  * (from a lost file `begin`). */

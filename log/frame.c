@@ -37,6 +37,38 @@ static uint32_t header_crc(const uint8_t *at, uint32_t seed)
     return crc32c(seed, at + AT_PAYLOAD_CRC, FRAME_HEADER_SIZE - AT_PAYLOAD_CRC);
 }
 
+static unsigned highest_bit(uint32_t value)
+{
+    assert(value != 0);
+    return 31 - (unsigned)__builtin_clz(value);
+}
+
+/* The checksum is linear in the bits of the salt, and each 32 bits give another one. So this is a
+ * system of equations, which Gaussian elimination solves. */
+uint64_t frame_find_salt(const uint8_t *at)
+{
+    struct {
+        uint32_t salt, effect;
+    } rows[32] = {0}; /* by the highest bit of the effect */
+    const uint32_t unsalted = header_crc(at, frame_seed(0));
+    for (unsigned bit = 0; bit < 32; bit++) {
+        uint32_t salt = 1U << bit;
+        uint32_t effect = header_crc(at, frame_seed(salt)) ^ unsalted;
+        while (rows[highest_bit(effect)].effect != 0) {
+            salt ^= rows[highest_bit(effect)].salt;
+            effect ^= rows[highest_bit(effect)].effect;
+        }
+        rows[highest_bit(effect)].salt = salt;
+        rows[highest_bit(effect)].effect = effect;
+    }
+    uint32_t salt = 0;
+    for (uint32_t left = load_le32(at + AT_CRC) ^ unsalted; left != 0;) {
+        salt ^= rows[highest_bit(left)].salt;
+        left ^= rows[highest_bit(left)].effect;
+    }
+    return salt;
+}
+
 void frame_write(uint8_t *at, const struct frame *f, const void *payload)
 {
     size_t body = frame_size(f->len) - FRAME_HEADER_SIZE;

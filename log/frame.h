@@ -69,6 +69,8 @@ void frame_seal(uint8_t *at, uint32_t seed, struct log_index synced);
 struct frame frame_peek(const uint8_t *at);
 /* Checks the header (48 bytes at `at`) with its checksum and bounds. */
 bool frame_header_ok(const uint8_t *at, uint32_t seed, struct frame *ret_frame);
+/* A salt with which the header's checksum is right. It has the effect of the segment's own. */
+uint64_t frame_find_salt(const uint8_t *at);
 /* Checks payload and padding, frame_size(f->len) - 48 bytes. */
 bool frame_payload_ok(const struct frame *f, const uint8_t *payload);
 

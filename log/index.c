@@ -368,13 +368,23 @@ static int decode_markers(struct index *x, const uint8_t *data, size_t n)
     return rc;
 }
 
+bool index_salt(const void *data, size_t n, uint64_t first, uint64_t *ret_salt)
+{
+    const uint8_t *p = data;
+    if (n < INDEX_HEADER_SIZE || memcmp(p, INDEX_MAGIC, 8) != 0 ||
+        load_le32(p + 8) != crc32c(0, p + 12, n - 12) || load_le64(p + 16) != first) {
+        return false;
+    }
+    *ret_salt = load_le64(p + 24);
+    return true;
+}
+
 int index_decode(struct index *x, const void *data, size_t n, uint64_t first, uint64_t salt,
                  uint64_t end)
 {
     const uint8_t *p = data;
-    if (n < INDEX_HEADER_SIZE || memcmp(p, INDEX_MAGIC, 8) != 0 ||
-        load_le32(p + 8) != crc32c(0, p + 12, n - 12) || load_le64(p + 16) != first ||
-        load_le64(p + 24) != salt || load_le64(p + 32) != end) {
+    uint64_t own_salt = 0;
+    if (!index_salt(data, n, first, &own_salt) || own_salt != salt || load_le64(p + 32) != end) {
         return WEIR_ECORRUPT;
     }
     uint32_t version = load_le32(p + 12);

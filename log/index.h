@@ -98,6 +98,8 @@ uint64_t index_last_config(const struct index *x, uint64_t upto, uint64_t last);
 /* The file's bytes. */
 void index_encode(const struct index *x, uint64_t first, uint64_t salt, uint64_t end,
                   struct bytes *out);
+/* The salt of the segment that an index file describes. False: the file is damaged. */
+bool index_salt(const void *data, size_t n, uint64_t first, uint64_t *ret_salt);
 /* WEIR_ECORRUPT: not the index of that very segment. `x` is initialised and empty. */
 int index_decode(struct index *x, const void *data, size_t n, uint64_t first, uint64_t salt,
                  uint64_t end);

@@ -7,6 +7,7 @@
 #include "base/system/files.h"
 #include "log/partition_priv.h"
 
+#define REWRITES_MAX (UINT64_C(1) << 24U) /* so that no unrelated salt looks like a later one */
 #define RELEASE_UNIT 4096
 #define SPACE_SHARE  8 /* a large segment takes at most this fraction of the free space */
 
@@ -240,10 +241,25 @@ static int index_load(struct partition *p, struct segment *seg)
     return rc;
 }
 
+bool segment_is_superseded(struct partition *p, const struct segment *seg)
+{
+    struct bytes in;
+    uint64_t salt = seg->salt;
+    bytes_init(&in, INDEX_FILE_MAX);
+    if (file_read_whole(p->env, partition_index_path(p, seg->first_index.v), &in, NULL) == 0) {
+        (void)index_salt(in.data, in.len, seg->first_index.v, &salt);
+    }
+    bytes_close(&in);
+    return salt != seg->salt && salt - seg->salt <= REWRITES_MAX;
+}
+
 static void index_save(struct partition *p, const struct segment *seg)
 {
     struct bytes out;
     struct env_file *file;
+    if (p->compact.unsynced && seg->salt == p->compact.fresh.salt) {
+        return; /* finish_replaced in compact.c */
+    }
     bytes_init(&out, INDEX_FILE_MAX);
     index_encode(&seg->index, seg->first_index.v, seg->salt, seg->s.end, &out);
     struct error err = {0};

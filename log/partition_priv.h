@@ -273,6 +273,9 @@ void segment_unload(struct segment *seg);
 int segment_scan(struct segment *seg, uint64_t last, uint64_t *ret_max_synced, struct error *err);
 /* Writes the index file and the close record. Losing them is harmless: they only save reading. */
 void segment_finish(struct partition *p, struct segment *seg);
+/* Each compaction adds 1 to a segment's salt. So a later salt in the index file shows that the
+ * segment is an older copy, which may have records whose tombstones are gone. */
+bool segment_is_superseded(struct partition *p, const struct segment *seg);
 /* Where to start reading to reach entry `index`: the last known position at or before it, behind
  * any gap. False: not in the index. */
 bool segment_start_for(const struct partition *p, const struct segment *seg, uint64_t index,

@@ -16,6 +16,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "base/fault.h"
 #include "base/logging.h"
 #include "base/system/damage_count.h"
 #include "base/system/files.h"
@@ -131,6 +132,30 @@ static bool salt_from_index(struct partition *p, struct segment *seg)
            (seg->salt = load_le64(head + 24)) != 0;
 }
 
+/* The newest segment has no index file. Its first frame has the right index and payload, and the
+ * salt follows from that frame's checksum. */
+static bool salt_from_first_frame(struct segment *seg)
+{
+    uint8_t head[FRAME_HEADER_SIZE];
+    size_t n = 0;
+    if (env_file_pread(seg->file, head, sizeof(head), SEGMENT_HEADER_SIZE, &n, NULL) != 0 ||
+        n < sizeof(head)) {
+        return false;
+    }
+    struct segment_reader reader;
+    struct frame f;
+    const uint8_t *payload = NULL;
+    seg->salt = frame_find_salt(head);
+    segment_reader_init(&reader, seg->file, seg->salt, SEGMENT_HEADER_SIZE, UINT64_MAX,
+                        seg->first_index.v);
+    const bool is_good = segment_reader_next(&reader, &f, &payload, NULL) == 1;
+    segment_reader_close(&reader);
+    if (is_good) {
+        seg->first_offset = f.base_offset;
+    }
+    return is_good;
+}
+
 /* Reads a segment's header and close record. Without a usable header it becomes seg->lost. */
 static int load_header(struct partition *p, struct segment *seg, struct error *err)
 {
@@ -158,7 +183,7 @@ static int load_header(struct partition *p, struct segment *seg, struct error *e
     } else {
         seg->first_offset = LOG_OFFSET(-1); /* follows from the segment before */
         seg->header_bad = true;
-        seg->lost = !salt_from_index(p, seg);
+        seg->lost = !salt_from_index(p, seg) && !salt_from_first_frame(seg);
     }
     (void)segment_clean_decode(buf + SEGMENT_CLEAN_AT, seg->salt, &seg->clean);
     seg->has_close = segment_close_decode(buf + SEGMENT_CLOSE_AT, seg->salt, &seg->close);
@@ -512,6 +537,21 @@ static int settle_small(struct partition *p, const struct recovery *rec, struct 
     return rc == 0 ? env_dir_sync(p->env, p->dir, err) : rc;
 }
 
+/* An older copy of a compacted segment counts as missing. */
+static void drop_superseded(struct partition *p)
+{
+    for (uint32_t i = 0; i + 1 < p->n_segments && p->begin.compacted.v > 0; i++) {
+        struct segment *seg = p->segments[i];
+        if (!seg->header_bad && segment_is_superseded(p, seg)) {
+            log_error("log_segment_outdated", "file=" LOG_Q,
+                      partition_segment_path(p, seg->first_index.v));
+            seg->lost = true;
+            seg->has_close = false;
+            seg->clean = (struct segment_clean){0};
+        }
+    }
+}
+
 static int load_segments(struct partition *p, struct recovery *rec, struct error *err)
 {
     int rc = 0;
@@ -519,6 +559,7 @@ static int load_segments(struct partition *p, struct recovery *rec, struct error
         rc = load_header(p, p->segments[i], err);
     }
     if (rc == 0) {
+        drop_superseded(p);
         drop_unreadable(p, rec);
         rc = find_missing(p, err);
     }
@@ -622,7 +663,7 @@ static void restore_start(struct partition *p, struct recovery *rec)
 {
     const struct log_offset start = p->meta.start_offset;
     if (p->n_segments == 0 || start.v <= p->begin.start_offset.v ||
-        start.v > partition_active(p)->s.next_offset.v) {
+        start.v > partition_active(p)->s.next_offset.v || fault_on("start_not_restored")) {
         return;
     }
     damage_count(DAMAGED_LOG);

@@ -188,12 +188,13 @@ static void on_begin_written(struct env_io *io, int status)
 }
 
 /* The start of the log without its first n segments. Fewer go when the term of the entry before it
- * is unknown (partition_adopt_begin). */
-static void begin_behind(struct partition *p, uint32_t n, struct begin *ret_begin)
+ * is unknown (partition_adopt_begin). The only replica takes that of the next entry instead. */
+static void begin_behind(struct partition *p, uint32_t n, bool is_alone, struct begin *ret_begin)
 {
     struct log_term term;
     *ret_begin = p->begin;
-    while (n > 0 && partition_term_at(p, p->segments[n - 1]->s.last_index, &term) != 0) {
+    while (n > 0 && partition_term_at(p, p->segments[n - 1]->s.last_index, &term) != 0 &&
+           !(is_alone && partition_term_at(p, p->segments[n]->first_index, &term) == 0)) {
         n--;
     }
     if (n == 0) {
@@ -207,7 +208,7 @@ static void begin_behind(struct partition *p, uint32_t n, struct begin *ret_begi
     ret_begin->config_index = before->config_index;
 }
 
-static void start_writing(struct partition *p, uint32_t n)
+static void start_writing(struct partition *p, uint32_t n, bool is_alone)
 {
     struct begin_op *op = calloc(1, sizeof(*op));
     if (op == NULL) {
@@ -217,7 +218,7 @@ static void start_writing(struct partition *p, uint32_t n)
     *op = (struct begin_op){.env = p->env, .p = p};
     memcpy(op->dir, p->dir, sizeof(op->dir));
     struct error err = {0};
-    begin_behind(p, n, &op->begin);
+    begin_behind(p, n, is_alone, &op->begin);
     if (!is_news(p, &op->begin)) {
         op_free(op);
         return;
@@ -243,7 +244,16 @@ void retention_work(struct partition *p)
     }
     uint32_t n = count_old(p, p->keep);
     if (n > 0 || is_news(p, &p->begin)) {
-        start_writing(p, n);
+        start_writing(p, n, false);
+    }
+}
+
+void partition_drop_deleted_damage(struct partition *p)
+{
+    const uint32_t n = count_old(p, p->keep);
+    if (!p->failed && p->begin_op == NULL && p->gaps.n > 0 &&
+        p->gaps.all[0].first < p->segments[n]->first_index.v) {
+        start_writing(p, n, true);
     }
 }
 

@@ -7,7 +7,7 @@
  *     12   4   version: 1
  *     16   8   first index
  *     24   8   first offset: base offset of the first entry
- *     32   8   salt: random, mixed into every frame's checksum
+ *     32   8   salt: random, plus 1 for each compaction; mixed into every frame's checksum
  *    512   8   magic "WEIRCLOS": the close record, written when the segment is rolled; zeros before
  *    520   4   crc32c of bytes 524..571, continuing that of the salt
  *    524   4   zero

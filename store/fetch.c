@@ -47,7 +47,7 @@ struct fetch {
     uint64_t position, size;
     bool own_named;   /* this node should hold it */
     bool own_missing; /* and does not */
-    bool own_damaged; /* it has other bytes there */
+    bool own_damaged; /* it has other bytes there, or can't read them */
     bool has_crc, quiet;
     bool is_unanswered; /* by a node that is up */
     uint32_t crc32c;
@@ -205,7 +205,7 @@ static void fetch_answered(struct fetch *f, unsigned peer, int status, struct ht
 {
     if (peer == 0 && f->own_named) {
         f->own_missing = status == WEIR_ENOTFOUND && f->kind != FETCH_LIVE;
-        f->own_damaged = status == 0 && !fetch_good(f, body);
+        f->own_damaged = status == WEIR_EIO || (status == 0 && !fetch_good(f, body));
     }
     if (status == 0 && !fetch_good(f, body)) {
         log_warn("store_bad_copy", "node=%s object=%s position=%" PRIu64 " size=%" PRIu64,

@@ -5,6 +5,7 @@
 
 #include "base/env_call.h"
 #include "base/system/blocks.h"
+#include "base/system/files.h"
 #include "store/pack.h"
 
 static void path_of(const struct store_file *f, const char *end, char ret_path[STORE_PATH_MAX])
@@ -228,6 +229,20 @@ static int write_bytes(struct store_file *f, uint64_t position, const struct sto
     return rc;
 }
 
+/* A part of an unreadable block can't be written. The rest of that block then needs a repair too,
+ * which the mark causes. */
+static int write_over_damage(struct store_file *f, struct store_change *change,
+                             const struct store_write *w)
+{
+    int rc = write_bytes(f, w->position, &w->bytes);
+    if (rc != WEIR_EIO ||
+        !file_clear_unreadable_ends(f->handle, w->position, w->position + w->bytes.len)) {
+        return rc;
+    }
+    rc = store_file_suspect(f, change);
+    return rc == 0 ? write_bytes(f, w->position, &w->bytes) : rc;
+}
+
 static int write_own_file(struct store_file *f, struct store_change *change,
                           const struct store_write *w)
 {
@@ -236,11 +251,11 @@ static int write_own_file(struct store_file *f, struct store_change *change,
     if (rc != 0) {
         return rc;
     }
-    rc = write_bytes(f, w->position, &w->bytes);
+    rc = write_over_damage(f, change, w);
     while (rc == 0 && w->next != NULL) {
         w = w->next;
         rc = prepare_write(f, change, w->position);
-        rc = rc == 0 ? write_bytes(f, w->position, &w->bytes) : rc;
+        rc = rc == 0 ? write_over_damage(f, change, w) : rc;
     }
     rc = rc == 0 ? env_file_sync(f->handle, NULL) : rc;
     if (rc == 0 && !f->entry_synced) {

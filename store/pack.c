@@ -9,6 +9,7 @@
 
 #include "base/logging.h"
 #include "base/system/damage_count.h"
+#include "base/system/files.h"
 
 #define CHUNK_BYTES (256u << 10)
 
@@ -420,5 +421,11 @@ int media_pack_write(struct media_pack *p, uint64_t position, const void *buf, s
     if (position + n > slot->size) {
         return grow_object(p, position, buf, n);
     }
-    return write_durably(p, slot->offset + position, buf, n);
+    const uint64_t at = slot->offset + position;
+    rc = write_durably(p, at, buf, n);
+    /* No other object has bytes in these blocks. */
+    if (rc == WEIR_EIO && file_clear_unreadable_ends(p->handle, at, at + n)) {
+        rc = write_durably(p, at, buf, n);
+    }
+    return rc;
 }

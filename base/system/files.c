@@ -84,6 +84,25 @@ int file_salvage_start(struct env *env, const char *path, void *buf, size_t size
     return rc;
 }
 
+/* True: the block with this byte was unreadable, and is zeros now. */
+static bool clear_if_unreadable(struct env_file *file, uint64_t offset)
+{
+    static const uint8_t zeros[FILE_BLOCK_BYTES];
+    const uint64_t at = offset - (offset % FILE_BLOCK_BYTES);
+    uint64_t size = 0;
+    uint8_t byte = 0;
+    size_t n = 0;
+    return env_file_pread(file, &byte, 1, at, &n, NULL) == WEIR_EIO &&
+           env_file_size(file, &size, NULL) == 0 && size > at &&
+           env_file_pwrite(file, zeros, MIN(sizeof(zeros), size - at), at, NULL) == 0;
+}
+
+bool file_clear_unreadable_ends(struct env_file *file, uint64_t from, uint64_t to)
+{
+    const bool has_cleared_first = clear_if_unreadable(file, from);
+    return (to > from && clear_if_unreadable(file, to - 1)) || has_cleared_first;
+}
+
 static int read_named(struct env_file *file, const char *path, void *buf, size_t size,
                       size_t *ret_len, struct error *err)
 {

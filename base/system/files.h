@@ -19,6 +19,10 @@ int file_read_around(struct env_file *file, void *buf, size_t n, uint64_t offset
 int file_salvage_start(struct env *env, const char *path, void *buf, size_t size, size_t *ret_len,
                        unsigned *ret_n_unreadable, struct error *err);
 
+/* After a failed write of [from, to): fills its first and last block with zeros if they are
+ * unreadable. True: it has done so, and the write may succeed now. */
+bool file_clear_unreadable_ends(struct env_file *file, uint64_t from, uint64_t to);
+
 /* The first `size` bytes, or all of a shorter file. */
 int file_read_start(struct env *env, const char *path, void *buf, size_t size, size_t *ret_len,
                     struct error *err);

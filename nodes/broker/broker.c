@@ -192,6 +192,7 @@ static void replica_open(struct replica *r)
         .voters = voters,
         .n_voters = n_voters,
         .first_leader = r->topic->line == NULL && n_voters > 0 ? voters[0] : 0,
+        .is_only_node = cluster_view_is_alone(&b->cluster_view),
         .heartbeat_ms = config->raft_heartbeat_ms,
         .election_ms = config->raft_election_ms,
         .may_sleep = true,

@@ -90,6 +90,12 @@ static bool is_own_damaged(const char *have, size_t n, const char *want, size_t 
     return n == len && wrong == 1 && memcmp(have + own_len, want + own_len, n - own_len) == 0;
 }
 
+/* As after a lost block. Zeros name no other node. */
+static bool is_blank(const char *have, size_t n)
+{
+    return have[0] == '\0' && memcmp(have, have + 1, n) == 0;
+}
+
 static int differs(const struct config *config, char *have, bool same_node, struct error *err)
 {
     const struct config_node *self = config_self(config);
@@ -148,6 +154,35 @@ static size_t remove_needs_line(char *have, size_t n)
     return n;
 }
 
+static bool is_digit(char c)
+{
+    return c >= '0' && c <= '9';
+}
+
+/* One wrong byte in the line of a known release. Another digit may name a later release. */
+static bool has_damaged_mark(const char *have, size_t n, const char *want)
+{
+    char line[NEEDS_SIZE];
+    const size_t at = strlen(want);
+    for (enum release_id release = RELEASE_THIS; release > RELEASE_OLDEST; release--) {
+        const size_t line_len = print_needs_line(release, line);
+        if (n != at + line_len || memcmp(have, want, at) != 0) {
+            continue;
+        }
+        unsigned n_wrong = 0;
+        bool is_other_version = false;
+        for (size_t i = 0; i < line_len; i++) {
+            const char c = have[at + i];
+            n_wrong += c != line[i];
+            is_other_version |= c != line[i] && is_digit(c) && is_digit(line[i]);
+        }
+        if (n_wrong == 1 && !is_other_version) {
+            return true;
+        }
+    }
+    return false;
+}
+
 enum node_file { NODE_FILE_GOOD, NODE_FILE_ABSENT, NODE_FILE_DAMAGED, NODE_FILE_UNREADABLE };
 
 /* Whether the file must be written, with `want`: a node_file, or a negative code. */
@@ -168,6 +203,9 @@ static int check_node(struct env *env, const struct config *config, const char *
     }
     if (rv != 0 || n == 0) {
         return rv != 0 ? rv : NODE_FILE_ABSENT;
+    }
+    if (is_blank(have, n) || has_damaged_mark(have, n, want)) {
+        return NODE_FILE_UNREADABLE;
     }
     n = remove_needs_line(have, n);
     if (is_own_damaged(have, n, want, own_len)) {

@@ -1,8 +1,9 @@
 /* A node's data folder belongs to one node, and to one process at a time.
  *
  *   <data>/node   text: "weir-node 1\nid N\nname NAME\n", and "shards N\n" where log.shards is more
- *                 than one; written once, and again when one byte of it is wrong or its end is
- *                 missing. "needs Weir VERSION or later\n" follows after a finalization.
+ *                 than one; written once, and again when one byte of it is wrong, its end is
+ *                 missing, or it is zeros. "needs Weir VERSION or later\n" follows after a
+ *                 finalization.
  *
  *   <data>/lock   flock(2)ed by the running process, which writes its pid into it */
 #ifndef NODES_PROGRAM_DATA_DIR_H

@@ -104,13 +104,34 @@ static bool find_pair(const struct config *config, struct https_pair *ret)
     return version_of(ret) != 0;
 }
 
+static bool is_usable(struct env *env, const struct https_pair *pair, struct error *err)
+{
+    const struct tls_files files = {NULL, pair->cert, pair->key};
+    struct tls_net *net = NULL;
+    const int rv = tls_net_new(env, &files, &net, err);
+    tls_net_free(net);
+    return rv == 0;
+}
+
+/* What is left of a self-signed pair would prevent a new one. */
+static void remove_damaged_pair(struct env *env, const struct https_pair *pair, const char *reason)
+{
+    const bool had_cert = env_unlink(env, pair->cert, NULL) == 0;
+    if (env_unlink(env, pair->key, NULL) == 0 || had_cert) {
+        log_warn("https_stand_in_replaced", "file=" LOG_Q " reason=" LOG_Q, pair->cert, reason);
+    }
+}
+
 int https_choose_pair(struct node *node, struct https_pair *ret_pair, struct error *err)
 {
     const struct config *config = node->config;
     char dir[PATH_SIZE];
-    if (find_pair(config, ret_pair)) {
+    struct error why = {0};
+    (void)find_pair(config, ret_pair);
+    if (!ret_pair->is_stand_in || is_usable(node->env, ret_pair, &why)) {
         return 0;
     }
+    remove_damaged_pair(node->env, ret_pair, why.text);
     (void)snprintf(dir, sizeof(dir), "%s/https", config->data_dir);
     const struct config_node *self = node->self;
     const char *host = self->https.port != 0 ? self->https.host : self->http.host;
@@ -124,7 +145,6 @@ int https_choose_pair(struct node *node, struct https_pair *ret_pair, struct err
     if (self->kafka.port != 0 && strcmp(self->kafka.host, host) != 0) {
         subject.hosts[subject.n_hosts++] = self->kafka.host;
     }
-    struct error why = {0};
     int rv = env_dir_make(node->env, dir, &why);
     if (rv != 0) {
         return error_set(err, rv, "no folder for certificates in node.data (--data): %.180s",
@@ -368,7 +388,8 @@ int https_open_certificate(struct env *env, const struct config *config, struct 
 {
     struct https_pair pair;
     *ret_net = NULL;
-    if (!https_is_used(config) || !find_pair(config, &pair)) {
+    if (!https_is_used(config) || !find_pair(config, &pair) ||
+        (pair.is_stand_in && !is_usable(env, &pair, NULL))) {
         return 0;
     }
     const struct tls_files files = {NULL, pair.cert, pair.key};

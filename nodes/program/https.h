@@ -15,7 +15,7 @@ struct https_pair {
     bool is_stand_in; /* the self-signed one that the node makes */
 };
 
-/* The files of the certificate. Makes the self-signed one if there is none. */
+/* The files of the certificate. Makes the self-signed one if it is missing or damaged. */
 int https_choose_pair(struct node *node, struct https_pair *ret_pair, struct error *err);
 /* Opens the port for viewers and sets node->public_sockets. Without https= and rtmps= in the
  * node's line, *ret_https is NULL. */

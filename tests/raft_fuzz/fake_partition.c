@@ -564,6 +564,11 @@ unsigned partition_damage(struct partition *p, struct partition_gap *ret_gaps, u
     return 0;
 }
 
+void partition_drop_deleted_damage(struct partition *p)
+{
+    (void)p;
+}
+
 void partition_others_begin(struct partition *p, struct log_index index)
 {
     (void)p;

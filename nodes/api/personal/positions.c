@@ -7,6 +7,7 @@
 #include "nodes/api/homes.h"
 #include "nodes/api/limits.h"
 #include "nodes/runtime/json/build.h"
+#include "views/stop/stop.h"
 
 #define DURATION_MS_MAX INT32_MAX
 
@@ -53,10 +54,19 @@ static int add_position(void *list, uint64_t broadcast, const Weir__StoredPositi
     return json_array_append_new(list, json) == 0 ? 0 : WEIR_ENOMEM;
 }
 
-/* Another device may have written through another home. */
+/* Another device may have written through another home. A stopped partition would show an old list
+ * for long, also with deleted positions. */
+static bool catch_up_list(struct api_request *req)
+{
+    if (views_stop_of_key(req->views, VIEW_LIFECYCLE, req->user.name) != NULL) {
+        return api_catch_up(req, VIEW_LIFECYCLE, req->user.name);
+    }
+    return api_try_catch_up(req, VIEW_LIFECYCLE, req->user.name);
+}
+
 static void list_at_home(struct api_request *req)
 {
-    if (!api_try_catch_up(req, VIEW_LIFECYCLE, req->user.name)) {
+    if (!catch_up_list(req)) {
         return;
     }
     json_t *list = api_own_json(req, json_array());

@@ -235,6 +235,17 @@ unsigned cluster_view_voters(const struct cluster_view *m, const struct replica 
     return ids.n;
 }
 
+bool cluster_view_is_alone(const struct cluster_view *m)
+{
+    for (unsigned i = 0; i < m->cluster.n_nodes; i++) {
+        const struct cluster_node *n = &m->cluster.nodes[i];
+        if (n->node.id != m->broker->self->id && !n->node.no_log && n->state != CLUSTER_REMOVED) {
+            return false;
+        }
+    }
+    return m->known;
+}
+
 /* A node that is none of the founders may have the group's log, because the cluster was founded
  * from its data. Such a node knows the cluster's id, so a link to it shows that. */
 bool cluster_view_may_found(const struct cluster_view *m, const struct replica *r)

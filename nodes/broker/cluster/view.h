@@ -52,6 +52,9 @@ int cluster_view_open(struct cluster_view *m, struct broker *b, struct error *er
 void cluster_view_place(struct cluster_view *m);
 void cluster_view_close(struct cluster_view *m);
 
+/* It is known that no other member has the log. */
+bool cluster_view_is_alone(const struct cluster_view *m);
+
 /* Once the cluster has a level, an older program must neither lead nor count as a copy: it would
  * lose created topics. Called when the transport is opened, and with each change of the view. */
 void cluster_view_hold_back_older(const struct cluster_view *m);

@@ -222,6 +222,7 @@ static int open_group(struct cluster *c, struct cluster_node *n, struct error *e
                       .on_demand = c->on_demand},
         .voters = voters,
         .n_voters = n->id <= c->n_founders ? c->n_founders : 0,
+        .is_only_node = c->is_only_node,
         .vote_log = n->votes,
         .heartbeat_ms = 50,
         .election_ms = 500,

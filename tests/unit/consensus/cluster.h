@@ -52,6 +52,7 @@ struct cluster {
     struct cluster_clock clocks[CLUSTER_NODES + 1];
     void (*before_sync)(void); /* of each synchronous one; may be NULL */
     bool may_sleep, on_demand;
+    bool is_only_node;
     bool compact;
     uint64_t compact_after_ms, compact_within_ms;
     unsigned keys, keys_from; /* records use 50 keys from keys_from on */

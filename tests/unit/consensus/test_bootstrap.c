@@ -356,6 +356,40 @@ static void sole_voter__continues_after_a_kill_during_such_a_start(void **state)
     }
 }
 
+static bool has_removed_segments(struct cluster *cl)
+{
+    return partition_first_index(group_partition(cl->nodes[1].group)).v > 1;
+}
+
+static bool is_undamaged(struct cluster *cl)
+{
+    return !group_is_beyond_repair(cl->nodes[1].group);
+}
+
+/* The entry with its configuration is deleted, and so are the terms before its start. */
+static void only_node__continues_a_trimmed_log_without_its_meta_or_its_begin(void **state)
+{
+    (void)state;
+    static const char *const faults[] = {"rm 1/meta", "rm 1/begin", "rm 1/meta"};
+    c.n_founders = 1;
+    c.is_only_node = true;
+    c.segment_bytes = 64 << 10;
+    c.retain_bytes = 128 << 10;
+    assert_int_equal(cluster_start(&c, 1, &err), 0);
+    cluster_propose_many(&c, 500, 50, 1000);
+    assert_true(cluster_run_until(&c, has_removed_segments));
+    for (unsigned i = 0; i < 3; i++) {
+        const int64_t start = partition_start_offset(group_partition(c.nodes[1].group)).v;
+        cluster_stop(&c, 1);
+        run_in_dir(faults[i]);
+        assert_int_equal(cluster_start(&c, 1, &err), 0);
+        assert_false(group_recovering(c.nodes[1].group));
+        cluster_propose_many(&c, 1, 1, 100);
+        assert_true(cluster_run_until(&c, is_undamaged));
+        assert_true(partition_start_offset(group_partition(c.nodes[1].group)).v >= start);
+    }
+}
+
 static void sole_voter__waits_without_the_end_of_its_log(void **state)
 {
     (void)state;
@@ -439,6 +473,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(sole_voter__continues_without_its_meta_or_its_votes),
         TEST(sole_voter__continues_after_a_kill_during_such_a_start),
+        TEST(only_node__continues_a_trimmed_log_without_its_meta_or_its_begin),
         TEST(sole_voter__waits_without_the_end_of_its_log),
         TEST(sole_voter__does_not_begin_again_without_its_folder),
         TEST(folder_from_a_backup__is_amnesiac_and_rejoins_with_an_empty_log),

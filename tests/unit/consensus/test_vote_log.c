@@ -142,6 +142,21 @@ static void vote_log__stores_progress_without_holding_a_group(void **state)
     }
 }
 
+static void vote_log__stores_progress_when_it_closes(void **state)
+{
+    (void)state;
+    assert_int_equal(open_log(NULL), 0);
+    (void)attach(0);
+    put(0, 3, 1);
+    fault_env_run(env);
+    vote_log_note_progress(&members[0].slot, 8);
+    close_log();
+    fault_env_restart(env, FAULT_LOSE_ALL);
+    assert_int_equal(open_log(NULL), 0);
+    assert_int_equal(attach(0), VOTES_KNOWN);
+    assert_true(vote_log_knows_later(&members[0].slot, 7));
+}
+
 static void vote_log__works_over_many_generations(void **state)
 {
     (void)state;
@@ -482,6 +497,7 @@ int main(void)
         TEST(vote_log__stores_progress_without_holding_a_group),
         TEST(vote_log__survives_a_bad_sector),
         TEST(vote_log__works_over_many_generations),
+        TEST(vote_log__stores_progress_when_it_closes),
         TEST(vote_log__keeps_durable_votes_after_a_power_loss_at_any_step),
         TEST(vote_log__reports_a_failed_step_and_keeps_durable_votes),
         TEST(vote_log__accepts_no_change_after_a_failed_write),

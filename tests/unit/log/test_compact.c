@@ -697,6 +697,33 @@ static void gap__stops_compaction_until_it_is_repaired(void **state)
     harness_close(&h);
 }
 
+/* It has records whose tombstones are gone, and no later round could remove them. */
+static void older_copy__of_a_compacted_segment_is_a_gap(void **state)
+{
+    (void)state;
+    static const char path[] = HARNESS_DIR "/00000000000000000001.log";
+    size_t size;
+    live(81);
+    const uint8_t *data = fault_env_data(h.env, path, &size);
+    uint8_t *older = malloc(size);
+    assert_non_null(older);
+    memcpy(older, data, size);
+    partition_compact(h.p, LOG_OFFSET(closed_end(&h)), INT64_MAX);
+    settle(&h);
+    for (unsigned is_older = 0; is_older < 2; is_older++) {
+        partition_close(h.p);
+        harness_run(&h);
+        if (is_older) {
+            fault_env_resize(h.env, path, size);
+            memcpy(fault_env_data(h.env, path, &size), older, size);
+        }
+        assert_int_equal(harness_open(&h, &err), 0);
+        assert_int_equal(partition_in_gap(h.p, LOG_INDEX(1)), is_older);
+    }
+    free(older);
+    harness_close(&h);
+}
+
 static void truncation__after_a_compacted_segment_is_harmless(void **state)
 {
     (void)state;
@@ -747,6 +774,7 @@ int main(void)
         cmocka_unit_test(crash__at_every_step_leaves_the_old_or_the_new),
         cmocka_unit_test(disk_error__at_every_step_costs_nothing_but_time),
         cmocka_unit_test(gap__stops_compaction_until_it_is_repaired),
+        cmocka_unit_test(older_copy__of_a_compacted_segment_is_a_gap),
         cmocka_unit_test(truncation__after_a_compacted_segment_is_harmless),
     };
     log_set_level(LOG_ERROR);

@@ -121,6 +121,29 @@ static void any_bad_sector__is_harmless_or_repaired_or_reported_as_amnesia(void 
     }
 }
 
+static void newest_segment__loses_nothing_with_its_header_block(void **state)
+{
+    (void)state;
+    struct fault_image *image = damage_image(&h, true);
+    for (unsigned is_unreadable = 0; is_unreadable < 2; is_unreadable++) {
+        size_t size;
+        fault_env_restore(h.env, image);
+        memset(fault_env_data(h.env, damage_last_segment(&h), &size), 0, 4096);
+        if (is_unreadable) {
+            fault_env_spoil(h.env, damage_last_segment(&h), 0);
+        }
+        for (unsigned i = 0; i < 2; i++) { /* the first opening writes the header again */
+            assert_int_equal(harness_open(&h, &err), 0);
+            assert_true(partition_opened_with_all_entries(h.p));
+            assert_int_equal(damage_repair_all(&h, 1), 0);
+            partition_close(h.p);
+            h.p = NULL;
+            harness_run(&h);
+        }
+    }
+    end(image);
+}
+
 static int count_name(void *n, const char *name)
 {
     (void)name;
@@ -428,6 +451,7 @@ int main(void)
         T(salvaged_copy__is_removed_with_the_next_segment),
         T(lost_or_older_begin__keeps_the_start_that_meta_covers),
         T(any_bad_sector__is_harmless_or_repaired_or_reported_as_amnesia),
+        T(newest_segment__loses_nothing_with_its_header_block),
         T(any_zeroed_file__is_harmless_or_repaired_or_reported_as_amnesia),
         T(any_shortened_file__is_harmless_or_repaired_or_reported_as_amnesia),
         T(any_flipped_bit__is_harmless_or_repaired_or_reported_as_amnesia),

@@ -196,6 +196,26 @@ static void data_dir_take__accepts_only_finalizations_up_to_this_release(void **
     remove_folder();
 }
 
+static void data_dir_take__replaces_a_file_of_zeros_or_with_a_damaged_mark(void **state)
+{
+    static const char marked[] = "weir-node 1\nid 1\nname n1\nneeds Weir 0.6 or later\n";
+    struct config *config = config_of("n1", 1);
+    struct error err = {0};
+    char text[sizeof(marked)] = "";
+    (void)state;
+    assert_int_equal(take(config, &err), 0);
+    write_node_file(text, strlen(marked));
+    assert_marks(config, RELEASE_0_6, marked);
+    for (size_t at = 0; at < strlen(marked); at++) {
+        memcpy(text, marked, sizeof(text));
+        text[at] ^= 64;
+        write_node_file(text, strlen(marked));
+        assert_marks(config, RELEASE_0_6, marked);
+    }
+    free(config);
+    remove_folder();
+}
+
 static void data_dir_take__names_the_folder_it_can_not_create(void **state)
 {
     struct config *config = config_of("n1", 1);
@@ -216,6 +236,7 @@ int main(void)
         cmocka_unit_test(data_dir_take__refuses_the_folder_of_another_node),
         cmocka_unit_test(data_dir_take__repairs_its_own_file_after_a_flipped_bit_or_truncation),
         cmocka_unit_test(data_dir_take__accepts_only_finalizations_up_to_this_release),
+        cmocka_unit_test(data_dir_take__replaces_a_file_of_zeros_or_with_a_damaged_mark),
         cmocka_unit_test(data_dir_take__names_the_folder_it_can_not_create),
     };
     return cmocka_run_group_tests(tests, open_env, close_env);

@@ -25,6 +25,7 @@ static struct disk {
     unsigned dirty_tables; /* LOSE_TABLE_x: written since the last sync */
     bool had_both_tables_dirty;
     size_t unreadable_bytes;  /* from the start of every file */
+    uint64_t bad_block_end;   /* in every file, until all of the block is written; 0: none */
     bool own_file_may_return; /* its removal is not durable */
     bool is_pack_name_durable;
     size_t durable_size;
@@ -52,10 +53,15 @@ WRAP(env_file_open, struct env *e, const char *path, int flags, struct env_file 
     return rc != 0 ? rc : __real_env_file_open(e, path, flags, ret_file, err);
 }
 
+static bool touches_bad_block(uint64_t offset, size_t n)
+{
+    return offset < disk.bad_block_end && offset + n + PACK_BLOCK_BYTES > disk.bad_block_end;
+}
+
 WRAP(env_file_pread, struct env_file *file, void *buf, size_t n, uint64_t offset, size_t *ret_n,
      struct error *err)
 {
-    int rc = offset < disk.unreadable_bytes ? WEIR_EIO : step();
+    int rc = offset < disk.unreadable_bytes || touches_bad_block(offset, n) ? WEIR_EIO : step();
     return rc != 0 ? rc : __real_env_file_pread(file, buf, n, offset, ret_n, err);
 }
 
@@ -80,6 +86,12 @@ WRAP(env_file_pwrite, struct env_file *file, const void *buf, size_t n, uint64_t
 {
     if (disk.is_full && hits_hole(file, offset, n)) {
         return WEIR_ENOSPC;
+    }
+    if (touches_bad_block(offset, n)) {
+        if (offset + PACK_BLOCK_BYTES > disk.bad_block_end || offset + n < disk.bad_block_end) {
+            return WEIR_EIO;
+        }
+        disk.bad_block_end = 0;
     }
     disk.dirty_tables |= offset < PACK_BLOCK_BYTES ? LOSE_TABLE_1 : 0;
     disk.dirty_tables |=
@@ -310,6 +322,21 @@ static void tables__that_are_unreadable_are_never_replaced(void **state)
     check(APPEND, 0);
 }
 
+/* Two parts of the object share the block, and each is repaired by a write of its own. */
+static void repair__heals_a_bad_sector_in_a_file_and_in_a_pack(void **state)
+{
+    (void)state;
+    for (unsigned is_packed = 0; is_packed < 2; is_packed++) {
+        prepare(is_packed ? REMOVE : CREATE);
+        disk.bad_block_end = (is_packed ? PACK_HEAD_BYTES : 0) + PACK_BLOCK_BYTES;
+        assert_int_equal(get(0, 0, 1000).status, WEIR_EIO);
+        assert_int_equal(put_range(0, 0, 1000), 0);
+        assert_int_equal(put_range(0, 1000, SIZE), 0);
+        assert_whole(0, SIZE);
+        assert_whole(TARGET, SIZE);
+    }
+}
+
 /* The unfinished copy has no slot, and the failed removal takes its file. */
 static void removal__that_fails_leaves_an_unfinished_copy_listed(void **state)
 {
@@ -385,6 +412,7 @@ int main(void)
         T(change__survives_a_crash_or_a_power_failure_at_every_step),
         T(change__survives_every_failed_allocation),
         T(tables__that_are_unreadable_are_never_replaced),
+        T(repair__heals_a_bad_sector_in_a_file_and_in_a_pack),
         T(removal__that_fails_leaves_an_unfinished_copy_listed),
         T(removal__leaves_no_slot_over_a_hole_when_it_is_repeated),
         T(removal__works_on_a_disk_that_is_too_full_for_a_hole),
