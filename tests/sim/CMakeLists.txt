@@ -1,7 +1,7 @@
 # The real broker and the real client on simulated machines (docs/internals/testing.md).
 set(sim_sources main.c world.c env.c disk.c disk_ops.c net.c cluster.c workload.c nemesis.c check.c
   operator.c compaction.c members.c check_groups.c clone.c trim.c sleep.c homes.c light_front.c
-  keyed.c rounds.c transactions.c check_transactions.c campaign.c machines.c)
+  keyed.c rounds.c transactions.c check_transactions.c campaign.c machines.c disks.c topics.c)
 set(sim_libraries weir_flags weir_nodes_broker weir_nodes_homes weir_clients_log weir_consensus
   weir_log weir_proto weir_config weir_base PkgConfig::raft
   -Wl,--wrap=batch_compress,--wrap=compact_reach
@@ -22,6 +22,8 @@ add_test(NAME sim_small_limits COMMAND sim_faults --seeds 1..10)
 add_test(NAME sim_clone COMMAND sim --seeds 1..3 --clone)
 add_test(NAME sim_trim COMMAND sim --seeds 1..4 --trim)
 add_test(NAME sim_idle COMMAND sim --seeds 1..4 --idle)
+add_test(NAME sim_disks COMMAND sim --seeds 1..8 --disks)
+add_test(NAME sim_disks_one_node COMMAND sim --seeds 1..20 --disks --nodes 1)
 add_test(NAME sim_transactions COMMAND sim --seeds 1..6 --transactions)
 add_test(NAME sim_transactions_small_limits COMMAND sim_faults --seeds 268..271 --transactions)
 add_test(NAME sim_homes COMMAND sim --seed 1 --fronts 100)
@@ -40,6 +42,13 @@ add_test(NAME sim_finds_sleep_unwatched
   COMMAND sim_faults --seeds 1..200 --idle --without 0x3ff6f --fault sleep_unwatched --expect-violation)
 add_test(NAME sim_finds_tombstone_early
   COMMAND sim_faults --seeds 8..200 --fault tombstone_early --expect-violation)
+add_test(NAME sim_finds_old_folder_unnoticed
+  COMMAND sim_faults --seeds 1..200 --disks --fault old_folder_unnoticed --expect-violation)
+# Tombstones expire only while all members run: no other faults.
+add_test(NAME sim_finds_old_log_kept
+  COMMAND sim_faults --seeds 1..200 --disks --nodes 3 --without 0x3ffff --trouble 30 --fault old_log_kept --expect-violation)
+add_test(NAME sim_finds_start_not_restored
+  COMMAND sim_faults --seeds 1..200 --disks --nodes 1 --fault start_not_restored --expect-violation)
 # Two candidates must request a vote from the same node in the same term, with a crash of that node in
 # between: a minute of crashing nodes and replaced leaders, and no other faults.
 add_test(NAME sim_finds_vote_not_persisted

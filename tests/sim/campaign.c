@@ -120,6 +120,9 @@ static void add(struct totals *t, const struct report *r)
     t->sum.count.commits += r->count.commits;
     t->sum.count.aborts += r->count.aborts;
     t->sum.count.parts += r->count.parts;
+    t->sum.count.bad_sectors += r->count.bad_sectors;
+    t->sum.count.old_copies += r->count.old_copies;
+    t->sum.count.deleted_topics += r->count.deleted_topics;
 }
 
 static void say_options(const struct campaign *o)
@@ -257,7 +260,7 @@ void campaign_usage(const struct campaign *o)
             "  --seeds A..B     all seeds from A to B\n"
             "  --for 90s|10m|2h fresh seeds until the time is up\n"
             "  --jobs N         parallel runs (2)\n"
-            "  --nodes N        number of nodes, 3 to 5; default: by seed\n"
+            "  --nodes N        number of nodes, 1 or 3 to 5; default: by seed\n"
             "  --shards N       shards of a node, 1 to 3; default: by seed\n"
             "  --twice          run every seed twice and compare the traces\n"
             "  --expect-violation  succeed when a violation is found\n"
@@ -351,8 +354,7 @@ void campaign_take_option(struct campaign *o, int letter)
         campaign_usage(o);
     }
     if (o->jobs == 0 || o->jobs > JOBS_MAX || o->run.shards > SIM_SHARDS_MAX ||
-        o->run.nodes > SIM_NODES_MAX || o->run.nodes == 2 ||
-        (o->run.nodes == 1 && !o->mode->allows_one_node)) {
+        o->run.nodes > SIM_NODES_MAX || o->run.nodes == 2) {
         campaign_usage(o);
     }
 }

@@ -15,7 +15,6 @@ struct sim_mode {
     /* Ends the line with the counts of an average run. */
     void (*say_mean)(const struct sim_options *options, const struct sim_counts *sum,
                      unsigned n_runs);
-    bool allows_one_node;
 };
 
 struct campaign {

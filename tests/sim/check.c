@@ -10,6 +10,7 @@
 
 #include "base/crc32c.h"
 #include "consensus/group_impl.h"
+#include "log/damage.h"
 #include "nodes/broker/broker_priv.h"
 #include "sim.h"
 #include "transactions.h"
@@ -31,7 +32,8 @@ struct oracle {
     uint64_t last, room;
     uint64_t *ids; /* [offset] */
     int64_t end, ids_room;
-    int64_t start; /* the highest start offset that a node has committed */
+    int64_t start;        /* the highest start offset that a node has committed */
+    uint64_t start_index; /* no later entry has caused it */
     uint64_t last_sequence[SIM_CLIENTS_MAX][256]; /* by client and run: checks the order */
     unsigned solo;                                /* current client and run; 0: none */
     bool replaced[SIM_CLIENTS_MAX][256];
@@ -41,6 +43,7 @@ struct oracle {
 /* State seen in one run of a node. */
 struct node_watch {
     uint64_t commit[GROUPS_MAX], term[GROUPS_MAX];
+    uint32_t resets[GROUPS_MAX];
 };
 
 static struct oracle *oracles;
@@ -255,6 +258,30 @@ static bool retained(unsigned group)
                                       group < t[0].partitions + t[1].partitions);
 }
 
+/* A replica that has applied a deletion must not offer those records, whatever it has lost. */
+static void check_start(unsigned node, unsigned group, const struct group *g)
+{
+    struct oracle *o = &oracles[group];
+    const int64_t start = partition_start_offset(g->partition).v;
+    const uint64_t commit = partition_commit_index(g->partition).v;
+    if (start > o->start) {
+        o->start = start;
+        o->start_index = MAX(o->last, g->raft.last_applied);
+        trim_check_start(group, start);
+        if (!retained(group)) {
+            sim_violate(SIM_LOST,
+                        "%s on node %u starts at offset %" PRId64 ", but nothing may be deleted",
+                        group_text(group), node, start);
+        }
+    }
+    if (start < o->start && commit >= o->start_index && g->phase == GROUP_UP) {
+        sim_violate(SIM_REVIVED,
+                    "%s on node %u starts at offset %" PRId64 ", but the records below %" PRId64
+                    " are deleted",
+                    group_text(group), node, start, o->start);
+    }
+}
+
 static void check_replica(struct process *p, unsigned group, const struct replica *r)
 {
     struct node_watch *w = p->watch;
@@ -270,6 +297,10 @@ static void check_replica(struct process *p, unsigned group, const struct replic
     check_sleep(group, g);
     uint64_t commit = partition_commit_index(g->partition).v;
     uint64_t term = group_term(g).v;
+    if (partition_resets(g->partition) != w->resets[group] && p->machine->id == sim.victim) {
+        w->commit[group] = 0; /* an old copy drops its log */
+    }
+    w->resets[group] = partition_resets(g->partition);
     if (commit < w->commit[group]) {
         sim_violate(SIM_BACK, "%s on node %u: commit %" PRIu64 " after %" PRIu64, group_text(group),
                     p->machine->id, commit, w->commit[group]);
@@ -279,16 +310,6 @@ static void check_replica(struct process *p, unsigned group, const struct replic
                     p->machine->id, term, w->term[group]);
     }
     w->term[group] = term;
-    int64_t start = partition_start_offset(g->partition).v;
-    if (start > oracles[group].start) {
-        oracles[group].start = start;
-        trim_check_start(group, start);
-        if (!retained(group)) {
-            sim_violate(SIM_LOST,
-                        "%s on node %u starts at offset %" PRId64 ", but nothing may be deleted",
-                        group_text(group), p->machine->id, start);
-        }
-    }
     if (commit > w->commit[group]) {
         w->commit[group] = commit;
         if (commit > checked[p->machine->id][group]) {
@@ -297,6 +318,7 @@ static void check_replica(struct process *p, unsigned group, const struct replic
             compare(p->machine->id, group, g->partition, from > first ? from : first, commit);
         }
     }
+    check_start(p->machine->id, group, g);
     if (sim.options.transactions && group < sim.n_written) {
         check_transaction_replica(p->machine->id, group, g->partition);
     }
@@ -322,6 +344,7 @@ void check_process(struct process *p)
             check_replica(p, i, r);
         }
     }
+    topics_check_process(p);
 }
 
 __typeof__(propose_notify) __real_propose_notify, __wrap_propose_notify;
@@ -462,8 +485,7 @@ static const struct group *group_on(unsigned node, unsigned group)
     return r != NULL ? r->group : NULL;
 }
 
-/* The cluster view of the node that has read the most of `meta`. */
-static const struct cluster *newest_cluster(void)
+const struct cluster *check_newest_cluster(void)
 {
     const struct cluster *newest = NULL;
     for (unsigned i = 1; i <= sim.n_founders; i++) {
@@ -481,7 +503,7 @@ static const struct cluster *newest_cluster(void)
 static bool wanted_on(unsigned node, unsigned group)
 {
     const struct process *p = sim.machines[node].process;
-    const struct cluster *cluster = newest_cluster();
+    const struct cluster *cluster = check_newest_cluster();
     const struct cluster_node *n = cluster != NULL ? cluster_node(cluster, node) : NULL;
     if (n == NULL || n->state == CLUSTER_REMOVED) {
         return cluster == NULL;
@@ -585,10 +607,14 @@ static void check_logs(unsigned group)
         common = begin > common ? begin : common;
     }
     for (unsigned i = 1; i <= sim.n_nodes && sim.violation == 0; i++) {
-        if (!compared(i, group)) {
+        if (!wanted_on(i, group)) {
             continue;
         }
         struct partition *p = group_on(i, group)->partition;
+        compaction_check_end(i, group, p);
+        if (!compared(i, group)) {
+            continue;
+        }
         struct log_index last;
         struct error err = {0};
         compare(i, group, p, partition_first_index(p).v, oracles[group].last);
@@ -602,7 +628,6 @@ static void check_logs(unsigned group)
             sim_violate(SIM_UNEQUAL, "%s on node %u: hash differs from the first node's",
                         group_text(group), i);
         }
-        compaction_check_end(i, group, p);
     }
 }
 

@@ -104,9 +104,10 @@ void cluster_init(void)
         sim.n_founders = 3;
     }
     sim.retain_ms = sim_one_in(2) || sim.options.trim ? (unsigned)sim_between(1000, 6000) : 0;
-    sim.keys = sim_one_in(2) ? (unsigned)sim_between(2, 60) : 0;
+    sim.keys = sim_one_in(2) || sim.options.disks ? (unsigned)sim_between(2, 60) : 0;
     timing_set(TIMING_LOG_DECISION, (uint32_t)sim_between(200, 1500)); /* runs are short */
-    sim.sizes.tombstone_ms = (unsigned)sim_between(200, 5000);
+    /* With --disks, tombstones must expire between a copy and its return. */
+    sim.sizes.tombstone_ms = (unsigned)sim_between(200, sim.options.disks ? 1000 : 5000);
     sim.n_topics = n_topics + (sim.keys > 0);
     sim.n_crowds = (unsigned)sim_below(SIM_CROWDS_MAX + 1);
     sim.named = sim_one_in(2) || sim.options.named;
@@ -199,8 +200,13 @@ static void damage(struct machine *m)
     if (m->disk.eio_one_in != 0) {
         return; /* the last synced metadata may be missing */
     }
-    for (; m->damage_due > 0 && !sim.healing; m->damage_due--) {
-        disk_damage(&m->disk);
+    if (m->fault_due != NULL && !sim.healing) {
+        m->fault_due(m);
+        return;
+    }
+    /* A single node must survive all damage that harms no record. */
+    for (; m->damage_due > 0 && !sim.healing && !disks_await_operator(); m->damage_due--) {
+        disk_damage(&m->disk, sim.n_nodes == 1);
     }
     if (m->wipe_due && !sim.healing) {
         sim_say("machine %u: a new disk", m->id);
@@ -219,7 +225,11 @@ static void on_closed(void *data)
     sim_say("node %u: stopped", m->id);
     sim.running = NULL; /* this function continues */
     machine_crash(m, CRASH_KILL, sim_between(10, 1000) * SIM_MS);
+    if (p->has_failed_write) {
+        m->fault_due = NULL; /* the vote log may lack the progress */
+    }
     damage(m);
+    m->fault_due = NULL;
     m->damage_due = 0;
     m->wipe_due = false;
     longjmp(sim.crash_now, 1);
@@ -277,6 +287,7 @@ void machine_crash(struct machine *m, enum crash how, uint64_t back_in_ns)
     if (!p->closing) {
         m->damage_due = 0; /* it died before it was stopped */
         m->wipe_due = false;
+        m->fault_due = NULL;
     }
     files_abandon(p);
     net_abandon(p, how == CRASH_KILL);

@@ -8,7 +8,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
+#include "base/system/files.h"
 #include "sim.h"
 
 #define SECTOR 512u
@@ -84,8 +86,27 @@ static struct change *change_add(struct inode *inode, bool resize, uint64_t at, 
     return c;
 }
 
+static bool touches_bad_block(const struct inode *inode, uint64_t at, size_t n)
+{
+    return at < inode->bad_end && at + n > inode->bad_end - FILE_BLOCK_BYTES;
+}
+
+bool inode_is_readable(const struct inode *inode, uint64_t at, size_t n)
+{
+    return !touches_bad_block(inode, at, n);
+}
+
+bool inode_is_writable(const struct inode *inode, uint64_t at, size_t n)
+{
+    return !touches_bad_block(inode, at, n) || (at <= inode->bad_end - FILE_BLOCK_BYTES &&
+                                                at + n >= MIN(inode->bad_end, inode->now.size));
+}
+
 void inode_write(struct inode *inode, const void *data, size_t n, uint64_t at)
 {
+    if (touches_bad_block(inode, at, n) && inode_is_writable(inode, at, n)) {
+        inode->bad_end = 0;
+    }
     content_write(&inode->now, data, n, at);
     struct change *c = change_add(inode, false, at, n);
     if (n > 0) {
@@ -95,6 +116,9 @@ void inode_write(struct inode *inode, const void *data, size_t n, uint64_t at)
 
 void inode_resize(struct inode *inode, uint64_t size)
 {
+    if (size + FILE_BLOCK_BYTES <= inode->bad_end) {
+        inode->bad_end = 0;
+    }
     content_resize(&inode->now, size);
     (void)change_add(inode, true, size, 0);
 }
@@ -177,15 +201,20 @@ void disk_set_name(struct disk *d, const char *path, struct inode *inode)
     list_push_back(&d->journal, &c->link);
 }
 
+static struct inode *copy_inode(struct disk *to, const struct inode *from)
+{
+    struct inode *inode = disk_inode_new(to);
+    inode_write(inode, from->now.data, from->now.size, 0);
+    inode_sync(inode);
+    return inode;
+}
+
 void disk_copy(struct disk *to, const struct disk *from)
 {
     for (size_t i = 0; i < from->n_names; i++) {
         const struct name *n = from->names[i];
         if (n->now != NULL) {
-            struct inode *inode = disk_inode_new(to);
-            inode_write(inode, n->now->now.data, n->now->now.size, 0);
-            inode_sync(inode);
-            disk_set_name(to, n->path, inode);
+            disk_set_name(to, n->path, copy_inode(to, n->now));
         }
     }
 }
@@ -359,31 +388,57 @@ void disk_power_loss(struct disk *d)
 
 /* --- Damage --- */
 
-static struct name *any_name(struct disk *d)
+static bool is_segment(const struct name *name)
+{
+    const char *suffix = strrchr(name->path, '.');
+    return suffix != NULL && strcmp(suffix, ".log") == 0;
+}
+
+static struct name *any_name(struct disk *d, bool but_no_segment)
 {
     struct name *found = NULL;
     unsigned n = 0;
     for (size_t i = 0; i < d->n_names; i++) {
         struct name *name = d->names[i];
-        if (name->now != NULL && name->now->now.size > 0 && sim_one_in(++n)) {
+        const bool may_take = name->now != NULL && !(but_no_segment && is_segment(name));
+        if (may_take && name->now->now.size > 0 && sim_one_in(++n)) {
             found = name;
         }
     }
     return found;
 }
 
+const char *disk_any_file(struct disk *d, bool but_no_segment)
+{
+    const struct name *name = any_name(d, but_no_segment);
+    return name != NULL ? name->path : NULL;
+}
+
+/* Mostly a block with data: the rest of a reserved file is seldom read. */
+void inode_spoil(struct inode *inode)
+{
+    size_t used = inode->now.size;
+    while (used > 1 && inode->now.data[used - 1] == 0) {
+        used--;
+    }
+    const uint64_t at = sim_below(sim_one_in(4) ? inode->now.size : used);
+    if (inode->bad_end == 0) {
+        inode->bad_end = (at / FILE_BLOCK_BYTES + 1) * FILE_BLOCK_BYTES;
+    }
+}
+
 /* Sets the content both on the platter and in the cache. */
 static void set_content(struct inode *inode, size_t size)
 {
+    inode_resize(inode, size);
     inode_forget(inode);
-    content_resize(&inode->now, size);
     content_resize(&inode->durable, 0);
     content_write(&inode->durable, inode->now.data, size, 0);
 }
 
-void disk_damage(struct disk *d)
+void disk_damage(struct disk *d, bool but_no_segment)
 {
-    struct name *name = any_name(d);
+    struct name *name = any_name(d, but_no_segment);
     if (name == NULL) {
         return;
     }
@@ -404,6 +459,28 @@ void disk_damage(struct disk *d)
         c->data[at] = (uint8_t)(c->data[at] ^ 1u << sim_below(8));
         set_content(name->now, c->size);
         break;
+    }
+}
+
+void disk_replace(struct disk *d, const struct disk *from, const char *prefix)
+{
+    LIST_FOREACH_SAFE(it, nx, &d->journal)
+    {
+        struct name_change *c = list_entry(it, struct name_change, link);
+        if (strncmp(c->name->path, prefix, strlen(prefix)) == 0) {
+            list_remove(it);
+            free(c);
+        }
+    }
+    for (size_t i = name_place(d, prefix); has_prefix(d, i, prefix); i++) {
+        d->names[i]->now = d->names[i]->durable = NULL;
+    }
+    for (size_t i = name_place(from, prefix); has_prefix(from, i, prefix); i++) {
+        const struct name *source = from->names[i];
+        if (source->now != NULL) {
+            struct name *name = name_get(d, source->path, true);
+            name->now = name->durable = copy_inode(d, source->now);
+        }
     }
 }
 

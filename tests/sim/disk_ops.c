@@ -88,7 +88,9 @@ static int failed(struct error *err, int status)
 static bool change_fails(struct env *env)
 {
     const struct disk *d = disk_of(env);
-    return d->eio_one_in != 0 && sim_one_in(d->eio_one_in);
+    const bool fails = d->eio_one_in != 0 && sim_one_in(d->eio_one_in);
+    process_of(env)->has_failed_write |= fails;
+    return fails;
 }
 
 /* Called after a change: the process may die here. */
@@ -116,6 +118,10 @@ static int do_write(struct env_file *file, const void *buf, size_t n, uint64_t o
     sim_trace(2, offset << 24 ^ n, crc32c(0, buf, n));
     if (!room_for(d, inode->now.size, offset + n)) {
         return WEIR_ENOSPC;
+    }
+    if (!inode_is_writable(inode, offset, n)) {
+        process_of(file->env)->has_failed_write = true;
+        return WEIR_EIO;
     }
     if (change_fails(file->env)) {
         uint64_t end = (offset + sim_below(n + 1)) / SECTOR * SECTOR; /* no sector is torn */
@@ -232,24 +238,27 @@ static int op_size(struct env_file *file, uint64_t *ret_size, struct error *err)
     return 0;
 }
 
-static void read_now(struct env_file *file, void *buf, size_t n, uint64_t offset, size_t *ret_n)
+static int read_now(struct env_file *file, void *buf, size_t n, uint64_t offset, size_t *ret_n)
 {
     const struct content *c = &file_of(file)->inode->now;
     size_t left = offset < c->size ? c->size - offset : 0;
     n = n < left ? n : left;
+    if (n > 0 && !sim.inspecting && !inode_is_readable(file_of(file)->inode, offset, n)) {
+        return WEIR_EIO;
+    }
     if (n > 0) {
         memcpy(buf, c->data + offset, n);
     }
     *ret_n = n;
+    return 0;
 }
 
 static int op_pread(struct env_file *file, void *buf, size_t n, uint64_t offset, size_t *ret_n,
                     struct error *err)
 {
-    (void)err;
     wait_for(file->env, COST_READ);
-    read_now(file, buf, n, offset, ret_n);
-    return 0;
+    int rv = read_now(file, buf, n, offset, ret_n);
+    return rv == 0 ? 0 : failed(err, rv);
 }
 
 static int op_pwrite(struct env_file *file, const void *buf, size_t n, uint64_t offset,
@@ -418,13 +427,13 @@ int disk_request_perform(struct env *env, struct env_io *io)
         }
         break;
     case ENV_IO_READ:
-        for (unsigned i = 0; i < io->n_iov; i++) {
-            size_t n;
-            read_now(io->file, io->iov[i].iov_base, io->iov[i].iov_len, at, &n);
+        for (unsigned i = 0; i < io->n_iov && rv == 0; i++) {
+            size_t n = 0;
+            rv = read_now(io->file, io->iov[i].iov_base, io->iov[i].iov_len, at, &n);
             io->n_bytes += n;
             at += n;
         }
-        return 0;
+        return rv;
     case ENV_IO_ALLOCATE:
         rv = do_allocate(io->file, io->offset);
         break;
@@ -533,7 +542,8 @@ void files_abandon(struct process *p)
         uint64_t at = io->offset;
         for (unsigned i = 0; kind_of(io) == ENV_IO_WRITE && i < io->n_iov; i++) {
             size_t n = io->iov[i].iov_len;
-            if (!room_for(&p->machine->disk, f->inode->now.size, at + n)) {
+            if (!room_for(&p->machine->disk, f->inode->now.size, at + n) ||
+                !inode_is_writable(f->inode, at, n)) {
                 break;
             }
             inode_write(f->inode, io->iov[i].iov_base, n, at);

@@ -47,6 +47,9 @@ static void run_faults(const struct sim_options *options)
     if (options->clone) {
         clone_init();
     }
+    if (options->disks) {
+        disks_init();
+    }
     for (unsigned i = 1; i <= sim.n_nodes; i++) {
         machine_boot_in(&sim.machines[i], sim_below(300 * SIM_MS));
     }
@@ -60,9 +63,21 @@ static void run_faults(const struct sim_options *options)
     }
 }
 
+/* Some seeds have options of their own, unless the command line excludes damage. */
+static void choose_options(struct sim_options *o)
+{
+    o->idle = o->idle || sim.seed % 8 == 5;
+    if (sim.seed % 8 == 6 && (o->faults_off & SIM_DAMAGE) == 0 && o->fronts == 0) {
+        o->disks = true;
+        if (o->nodes == 0 && sim.seed % 32 == 14) {
+            o->nodes = 1;
+        }
+    }
+}
+
 static void run(void)
 {
-    sim.options.idle = sim.options.idle || sim.seed % 8 == 5;
+    choose_options(&sim.options);
     if (sim.options.fronts > 0) {
         homes_run();
     } else {
@@ -81,6 +96,9 @@ static void say_options(const struct sim_options *o)
     }
     if (o->transactions) {
         printf(" --transactions");
+    }
+    if (o->disks) {
+        printf(" --disks");
     }
     if (o->idle) {
         printf(" --idle");
@@ -109,6 +127,7 @@ static const char usage[] =
     "  --named          all clients share one producer name\n"
     "  --trim           one topic is trimmed on request, like those of the views\n"
     "  --transactions   clients also write and read in transactions\n"
+    "  --disks          bad sectors, older copies and deleted topics, as in every eighth seed\n"
     "  --idle           partitions are often idle, as in every eighth seed\n"
     "  --clone          a second process starts from a copy of a node's disk\n"
     "  --fronts N       N front nodes, 8 to 4096, lose one of four zones\n"
@@ -143,6 +162,9 @@ static void take_option(struct campaign *o, int c)
         break;
     case 'X':
         o->run.transactions = true;
+        break;
+    case 'D':
+        o->run.disks = true;
         break;
     case 'I':
         o->run.idle = true;
@@ -179,6 +201,7 @@ static void parse(int argc, char **argv, struct campaign *o)
         {"named", no_argument, NULL, 'N'},
         {"trim", no_argument, NULL, 'T'},
         {"transactions", no_argument, NULL, 'X'},
+        {"disks", no_argument, NULL, 'D'},
         {"idle", no_argument, NULL, 'I'},
         {"clone", no_argument, NULL, 'c'},
         {"fronts", required_argument, NULL, 'H'},
@@ -209,6 +232,11 @@ static void say_mean(const struct sim_options *o, const struct sim_counts *sum, 
     printf("%" PRIu64 " consumed, %" PRIu64 " crashes, %" PRIu64 " elections, %" PRIu64 " sleeps\n",
            sum->consumed / n_runs, sum->crashes / n_runs, sum->elections / n_runs,
            sum->sleeps / n_runs);
+    if (o->disks) {
+        printf("in all: %" PRIu64 " bad sectors, %" PRIu64 " older copies, %" PRIu64
+               " deleted topics\n",
+               sum->bad_sectors, sum->old_copies, sum->deleted_topics);
+    }
     if (o->transactions) {
         printf("a run: %" PRIu64 " transactions committed, %" PRIu64 " aborted\n",
                sum->commits / n_runs, sum->aborts / n_runs);
@@ -217,8 +245,7 @@ static void say_mean(const struct sim_options *o, const struct sim_counts *sum, 
 
 int main(int argc, char **argv)
 {
-    static const struct sim_mode mode = {usage, run, say_options, say_mean,
-                                         .allows_one_node = false};
+    static const struct sim_mode mode = {usage, run, say_options, say_mean};
     struct campaign campaign = campaign_default(&mode);
     parse(argc, argv, &campaign);
     return campaign_run(&campaign);

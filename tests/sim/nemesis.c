@@ -62,7 +62,7 @@ static void act_all_down(void)
 /* Damages one node only, so that the others have its data. And only after a clean stop: damage to
  * data synced in the second before a crash, and not recorded yet, looks like data that was never
  * synced. */
-static struct machine *victim(void)
+struct machine *nemesis_victim(void)
 {
     if (sim.victim == 0) {
         sim.victim = any_node()->id;
@@ -72,15 +72,15 @@ static struct machine *victim(void)
 
 static void act_damage(void)
 {
-    struct machine *m = victim();
-    m->damage_due = (unsigned)sim_between(1, 4);
+    struct machine *m = nemesis_victim();
+    m->damage_due = sim.n_nodes == 1 ? 1 : (unsigned)sim_between(1, 4);
     node_stop(m);
 }
 
 static void act_wipe(void)
 {
-    if (sim_one_in(3)) {
-        struct machine *m = victim();
+    if (sim_one_in(3) && sim.n_nodes > 1) {
+        struct machine *m = nemesis_victim();
         m->wipe_due = true;
         node_stop(m);
     }

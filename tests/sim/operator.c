@@ -1,11 +1,12 @@
-/* The cluster's operator: requests membership changes like `weir cluster`, from one node after the
- * other until one accepts. A node refuses if it is not the controller or finds the change unsafe;
- * the request is then dropped. */
+/* The cluster's operator: requests changes like `weir cluster` and `weir topic`, from one node
+ * after the other until one accepts. A node refuses if it is not the controller or finds the change
+ * unsafe; the request is then dropped. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "clients/log/link.h"
+#include "proto/topics.pb-c.h"
 #include "sim.h"
 
 #define SECRET "the secret of the simulation"
@@ -15,6 +16,7 @@ struct change {
     struct broker_link *link;
     struct broker_request request;
     unsigned action, subject; /* Weir__ClusterChange__Action, node id */
+    const char *topic;        /* not NULL: the action is that of a TopicChange */
     unsigned at, tries;       /* node being asked */
     struct event patience;
 };
@@ -43,14 +45,25 @@ static void on_reply(struct broker_request *request, int status, const struct fr
     c->tries = status == WEIR_ENOTLEADER ? c->tries : sim.n_nodes;
 }
 
-/* The reply closes the link later, not from inside its callback. */
-static void on_ready(void *data, struct broker_link *link, const Weir__BrokerWelcome *welcome)
+static void request_topic_change(struct change *c, struct broker_link *link)
 {
-    struct change *c = data;
+    Weir__TopicChange change = WEIR__TOPIC_CHANGE__INIT;
+    Weir__TopicChange *changes[] = {&change};
+    Weir__BrokerTopicChange m = WEIR__BROKER_TOPIC_CHANGE__INIT;
+    change.action = c->action;
+    change.name = (char *)(uintptr_t)c->topic;
+    change.partitions = 1;
+    m.changes = changes;
+    m.n_changes = 1;
+    (void)broker_link_request(link, BROKER_TOPIC_CHANGE, &m.base, NULL, 0, BROKER_TOPIC_CHANGED,
+                              &c->request, on_reply);
+}
+
+static void request_cluster_change(struct change *c, struct broker_link *link)
+{
     Weir__ClusterChange m = WEIR__CLUSTER_CHANGE__INIT;
     char name[16], host[4][32];
     static const unsigned ports[] = {7101, 7201, 80, 1935};
-    (void)welcome;
     (void)snprintf(name, sizeof(name), "n%u", c->subject);
     for (unsigned i = 0; i < 4; i++) {
         (void)snprintf(host[i], sizeof(host[i]), "10.0.0.%u:%u", c->subject, ports[i]);
@@ -64,9 +77,21 @@ static void on_ready(void *data, struct broker_link *link, const Weir__BrokerWel
         m.http = host[2];
         m.rtmp = host[3];
     }
-    c->request.data = c;
     (void)broker_link_request(link, BROKER_CLUSTER_CHANGE, &m.base, NULL, 0, BROKER_CLUSTER_CHANGED,
                               &c->request, on_reply);
+}
+
+/* The reply closes the link later, not from inside its callback. */
+static void on_ready(void *data, struct broker_link *link, const Weir__BrokerWelcome *welcome)
+{
+    struct change *c = data;
+    (void)welcome;
+    c->request.data = c;
+    if (c->topic != NULL) {
+        request_topic_change(c, link);
+    } else {
+        request_cluster_change(c, link);
+    }
 }
 
 static void on_closed(void *data, struct broker_link *link, const struct error *why)
@@ -107,7 +132,7 @@ static void on_change(struct event *event)
     free(event);
 }
 
-void operator_target(unsigned action, unsigned subject)
+static void start_change(unsigned action, unsigned subject, const char *topic)
 {
     struct process *p = sim.machines[sim.n_nodes + 1].process;
     if (p == NULL) {
@@ -118,6 +143,17 @@ void operator_target(unsigned action, unsigned subject)
     c->process = p;
     c->action = action;
     c->subject = subject;
+    c->topic = topic;
     c->at = (unsigned)sim_between(1, sim.n_nodes);
     event_at(event, p, sim.now_ns, on_change, c);
+}
+
+void operator_target(unsigned action, unsigned subject)
+{
+    start_change(action, subject, NULL);
+}
+
+void operator_change_topic(unsigned action, const char *name)
+{
+    start_change(action, 0, name);
 }

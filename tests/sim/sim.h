@@ -29,6 +29,7 @@
 #define SIM_MS           1000000ull
 #define SIM_S            1000000000ull
 
+struct cluster;
 struct process;
 struct replica;
 
@@ -54,6 +55,7 @@ struct inode {
     struct list changes; /* of struct change: written, not synced */
     struct content now, durable;
     bool locked;
+    uint64_t bad_end; /* of a block that can't be read; 0: none */
 };
 struct disk {
     struct list inodes;
@@ -86,6 +88,7 @@ struct machine {
     unsigned lives;
     unsigned damage_due; /* damages to do once it has stopped */
     bool wipe_due;
+    void (*fault_due)(struct machine *m); /* disks.c: runs once it has stopped */
 };
 
 /* One run of one program. The env comes first, because the code under test holds a pointer to
@@ -116,6 +119,7 @@ struct process {
     struct node_watch *watch; /* check.c: state seen in this run */
     struct sim_client *client;
     bool closing;
+    bool has_failed_write;
 };
 
 /* Swarm testing: each run has some of the faults. */
@@ -158,6 +162,7 @@ enum sim_violation {
     SIM_OPEN_READ,    /* a record at or behind an open transaction is readable */
     SIM_TORN,         /* the parts of a transaction have different outcomes */
     SIM_HANGING,      /* nobody will end a transaction */
+    SIM_REVIVED,      /* a replica has deleted records again, or a deleted topic */
     SIM_STALLED,      /* a viewer lost more video than the fault explains */
     SIM_ENDED,        /* a broadcast ended while its encoder was sending */
     SIM_DISCARDED,    /* a recording lacks video that a running node held */
@@ -179,6 +184,7 @@ struct sim_options {
     bool clone;
     bool trim;
     bool transactions;
+    bool disks;      /* disks.c and topics.c; also in every eighth seed */
     bool idle;       /* partitions are often left alone; also in every eighth seed */
     unsigned fronts; /* not 0: the run of homes.c, with so many front nodes */
     bool busy;       /* in that run, they get unequal loads */
@@ -187,7 +193,7 @@ struct sim_options {
 
 struct sim_counts {
     uint64_t events, acked, unknown, refused, committed, consumed, crashes, elections, rolls,
-        resets, sleeps, commits, aborts, parts;
+        resets, sleeps, commits, aborts, parts, bad_sectors, old_copies, deleted_topics;
 };
 
 struct sim {
@@ -271,8 +277,17 @@ int disk_walk(struct disk *d, const char *dir, disk_name_cb cb, void *data);
 bool disk_has_folder(struct disk *d, const char *dir);
 /* Atomic, and durable at once. */
 void disk_rename_folder(struct disk *d, const char *from, const char *to);
+/* A random file with content; NULL: none. */
+const char *disk_any_file(struct disk *d, bool but_no_segment);
 /* Damages a random file while nothing runs: flips a bit, truncates or removes it. */
-void disk_damage(struct disk *d);
+void disk_damage(struct disk *d, bool but_no_segment);
+/* Makes a block of the file unreadable, until all of it is written or cut off. */
+void inode_spoil(struct inode *inode);
+bool inode_is_readable(const struct inode *inode, uint64_t at, size_t n);
+/* False: it covers only a part of the unreadable block. */
+bool inode_is_writable(const struct inode *inode, uint64_t at, size_t n);
+/* Replaces the files whose paths begin with `prefix` by those of `from`, durably. */
+void disk_replace(struct disk *d, const struct disk *from, const char *prefix);
 void disk_wipe(struct disk *d);
 /* Adds all files as a process sees them now. */
 void disk_copy(struct disk *to, const struct disk *from);
@@ -326,10 +341,19 @@ const char *workload_missing(void);
 /* operator.c */
 /* Weir__ClusterChange__Action, node. The cluster may refuse the change. */
 void operator_target(unsigned action, unsigned subject);
+/* The action of a TopicChange. */
+void operator_change_topic(unsigned action, const char *name);
 
 /* nemesis.c */
 void nemesis_init(void);
 void nemesis_heal(void);
+/* The only node whose disk is damaged. */
+struct machine *nemesis_victim(void);
+
+/* disks.c */
+void disks_init(void);
+/* A single node waits for the operator, and gets no further damage. */
+bool disks_await_operator(void);
 
 /* trim.c */
 struct weir_client;
@@ -337,6 +361,12 @@ void trim_tick(struct weir_client *client);
 void trim_check_start(unsigned group, int64_t start);
 /* NULL: nothing. */
 const char *trim_missing(void);
+
+/* topics.c */
+void topics_tick(struct weir_client *client);
+void topics_check_process(const struct process *p);
+/* NULL: nothing. */
+const char *topics_missing(void);
 
 /* sleep.c */
 struct group;
@@ -390,6 +420,8 @@ int64_t check_end_offset(unsigned group);
 int64_t check_start_offset(unsigned group);
 /* The error of a failed replica on the node; NULL: none. */
 const char *check_failed_replica(unsigned node);
+/* The cluster view of the node that has read the most of `meta`; NULL: none is open. */
+const struct cluster *check_newest_cluster(void);
 bool check_converged(const char **ret_why);
 void check_end(void);
 void check_say(void); /* all groups, for --verbose */

@@ -142,7 +142,9 @@ static void produce(struct sim_client *c, unsigned group)
     memset(value, (int)(r->id & 0xff), n);
     memcpy(value, &r->id, sizeof(r->id));
     if (topic->compact != 0) {
-        (void)snprintf(key, sizeof(key), "key %u", (unsigned)sim_below(sim.keys));
+        /* Only a key that is no longer written can return from an old copy. */
+        const unsigned first = sim.options.disks ? (unsigned)(sim.now_ns / SIM_S) * sim.keys : 0;
+        (void)snprintf(key, sizeof(key), "key %u", first / 2 + (unsigned)sim_below(sim.keys));
         key_len = strlen(key);
         tombstone = sim_one_in(5);
         r->id = tombstone ? tombstone_id(group, key, key_len) : r->id;
@@ -248,6 +250,9 @@ static void on_timer(struct env_timer *timer)
     member_tick(c->member, work.ending);
     if (sim.options.trim) {
         trim_tick(c->client);
+    }
+    if (sim.options.disks) {
+        topics_tick(c->client);
     }
     for (unsigned g = 0; g < sim.n_written; g++) {
         struct reader *r = &c->readers[g];
@@ -377,6 +382,9 @@ const char *workload_missing(void)
                 return text;
             }
         }
+    }
+    if (topics_missing() != NULL) {
+        return topics_missing();
     }
     return trim_missing() != NULL ? trim_missing() : check_crowds_missing();
 }

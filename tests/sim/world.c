@@ -25,6 +25,7 @@ static const char *const violation_names[SIM_VIOLATIONS] = {
     [SIM_OPEN_READ] = "open read",
     [SIM_TORN] = "torn",
     [SIM_HANGING] = "hanging",
+    [SIM_REVIVED] = "revived",
     [SIM_STALLED] = "stalled",
     [SIM_ENDED] = "ended",
     [SIM_DISCARDED] = "discarded",

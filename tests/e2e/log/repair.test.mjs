@@ -48,6 +48,7 @@ const CONFIG = ['chat', 'lifecycle', 'ledger', 'accounts', 'meta', TOPIC]
 
 let cluster;
 let expected; // checksums of all records
+let lateStart; // the records of `late` before this one are deleted
 const dirOf = (node, topic = TOPIC) => join(node.dir, 'data/log', `${topic}-0`);
 const filesOf = (node, suffix, topic = TOPIC) =>
   readdirSync(dirOf(node, topic))
@@ -112,6 +113,14 @@ async function allRepaired() {
   );
 }
 
+/** The first record of `late` that the node's own replica serves. */
+async function firstOfLate(node) {
+  const brokers = ['--brokers', `${node.address}:${node.ports.broker}`];
+  const args = ['log', 'consume', 'late', ...brokers, ...cluster.clientOptions()];
+  const options = { encoding: 'utf8', maxBuffer: 1 << 28, timeout: 60_000 };
+  return Number(/\d+/.exec(execFileSync(weir, args, options))[0]);
+}
+
 /** Waits until the views of all nodes have the same state. */
 const viewsAgree = () => until('equal views', () => cluster.cli('replay', '--verify'), 60_000, 500);
 
@@ -121,6 +130,9 @@ async function damage(nodes, what) {
   for (const n of nodes) n.start();
   await allRepaired();
   await viewsAgree();
+  for (const n of nodes) {
+    assert.ok((await firstOfLate(n)) >= lateStart, `${n.name} serves no deleted records`);
+  }
   for (const n of cluster.nodes) assert.equal(n.ended, undefined, `${n.name} runs`);
 }
 
@@ -148,6 +160,8 @@ before(async () => {
       /log_segments_removed .*late-0/.test(readFileSync(n.log, 'utf8')),
     );
   }
+  lateStart = await firstOfLate(cluster.nodes[0]);
+  assert.ok(lateStart > 0);
 });
 after(() => cluster?.stop());
 

@@ -119,7 +119,7 @@ static void say_mean(const struct sim_options *options, const struct sim_counts 
 int main(int argc, char **argv)
 {
     static const struct sim_mode mode = {"with --journal, --nodes counts the homes, and may be 1\n",
-                                         run, say_options, say_mean, .allows_one_node = true};
+                                         run, say_options, say_mean};
     static const struct option names[] = {
         CAMPAIGN_OPTIONS,
         {"journal", no_argument, NULL, 'm'}, /* by it, ./dev sim has chosen this program */

@@ -168,8 +168,7 @@ static void parse(int argc, char **argv, struct campaign *campaign)
 
 int main(int argc, char **argv)
 {
-    static const struct sim_mode mode = {usage, run, say_options, say_mean,
-                                         .allows_one_node = true};
+    static const struct sim_mode mode = {usage, run, say_options, say_mean};
     struct campaign campaign = campaign_default(&mode);
     const char *temporary = getenv("TMPDIR");
     parse(argc, argv, &campaign);
