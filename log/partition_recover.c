@@ -644,6 +644,11 @@ static int settle(struct partition *p, const struct recovery *rec, const struct 
         rc = begin_store(p, &p->begin, err);
     }
     rc = rc == 0 ? begin_remove_leftovers(p, err) : rc;
+    if (rc == 0 && rec->mark_bad && !rec->lost_meta && !rec->lost_end) {
+        /* The last segment is cut next. After a crash without a mark, its end would seem lost. */
+        struct mark mark = {.synced = LOG_INDEX(rec->known), .meta_counter = p->meta.counter};
+        rc = mark_write_now(p, &mark, err);
+    }
     if (rc == 0) {
         rc = p->n_segments == 0 ? partition_create_first(p, err) : settle_last(p, rec, err);
     }
