@@ -229,7 +229,10 @@ static int add_new(void *data, const uint8_t *batch, const struct entry_info *in
     if (ends_exclude(z->s, info)) {
         return 1;
     }
-    int rc = add_batch(z, batch, info);
+    int rc = losses_check_batch(z->s, info, z->err);
+    if (rc == 0) {
+        rc = add_batch(z, batch, info);
+    }
     if (rc == 0 && follows_loss) {
         losses_note_gap(z->w, z->s, info->batch.base_offset.v);
     }

@@ -51,6 +51,20 @@ void losses_note_gap(struct writer *w, struct stream *s, int64_t offset)
     }
 }
 
+/* A recovery fills unused offsets with empty batches. If one overlapped copied records, no time of
+ * the backup could be restored. Behind a gap, the first batch may begin earlier. */
+int losses_check_batch(const struct stream *s, const struct entry_info *info, struct error *err)
+{
+    const bool overlaps = info->batch.base_offset.v < s->copied && s->copied > s->gap_to;
+    if (!overlaps || info->batch.record_count > 0 || !has_snapshots(s) || s->p.compacted) {
+        return 0;
+    }
+    return error_set(err, WEIR_ECORRUPT,
+                     "%.100s-%u: a recovery has given up records that this backup has; keep it, "
+                     "and start a backup to an empty target",
+                     s->p.topic, s->p.partition);
+}
+
 static int64_t whole_from(const struct stream *s)
 {
     return MAX(s->p.whole_from, s->gap_to);

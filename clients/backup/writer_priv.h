@@ -189,6 +189,8 @@ unsigned stream_view(const struct stream *s);
 bool losses_skip(struct writer *w, struct source_range *range, int rc, const struct error *why);
 /* The stream's copy continues at this offset, behind lost records. */
 void losses_note_gap(struct writer *w, struct stream *s, int64_t offset);
+/* Before a new batch is copied. WEIR_ECORRUPT: a recovery has given up copied records. */
+int losses_check_batch(const struct stream *s, const struct entry_info *info, struct error *err);
 /* Before a pass completes. WEIR_EUNAVAILABLE: it lacks a snapshot behind such a gap. */
 int losses_require_snapshots(struct writer *w, struct error *err);
 

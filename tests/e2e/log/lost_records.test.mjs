@@ -139,6 +139,19 @@ test('the backup restores what the log and the view have lost', async () => {
   }
 });
 
+test('a backup does not continue a log that has given up its last records', async () => {
+  await backUp();
+  await restartAfter(() => {
+    remove('log/ledger-0');
+    remove('views');
+  });
+  assert.match(await recover(), /ledger-0 .*LOST/);
+  const pass = await backup.attempt('run', '--once');
+  assert.match(pass.err, /ledger-0: a recovery has given up records/);
+  assert.notEqual(pass.code, 0);
+  await backup.verify();
+});
+
 test('a view that is ahead of an unnoticed old copy is kept', async () => {
   const kept = (name) => join(node.dir, name.replace('/', '-'));
   const names = ['log/ledger-0', 'votes'];
