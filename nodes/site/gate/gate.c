@@ -73,7 +73,8 @@ static void check_shared_ban(const struct gate_request *r, const char *list,
         gate_is_on_ban_list(r, list)) {
         refuse(answer, VERDICT_BANNED, "you are banned from %s, and %s applies its bans", list,
                r->channel);
-    } else if (views_stop_of_key(r->views, VIEW_CHAT, list) != NULL) {
+    } else if (views_stop_of_key(r->views, VIEW_CHAT, list) != NULL ||
+               views_partition_is_hidden(r->views, VIEW_CHAT, chat_partition(r->views, list))) {
         refuse(answer, VERDICT_PAUSED, "%s applies the bans of %s, which can't be read now",
                r->channel, list);
     }

@@ -40,6 +40,10 @@ weir_test(problems SOURCES runtime/test_problems.c
   PKGS jansson)
 weir_test(fair_list SOURCES site/test_fair_list.c
   DEPS nodes/shared store media views net clients/log proto log config base PKGS jansson)
+weir_test(ban_lists SOURCES site/gate/test_ban_lists.c ../views/feed.c
+  DEPS nodes/shared nodes/upstream nodes/homes store media views proto net clients/log log config
+    base
+  LIBS -Wl,--wrap=env_now_ns,--wrap=env_wall_ms)
 weir_test(decision SOURCES site/test_decision.c
   DEPS nodes/shared store media views net clients/log proto log config base)
 weir_test(watch_ticket SOURCES site/test_watch_ticket.c
