@@ -54,6 +54,13 @@ async function assertRepaired(node, differs) {
   assert.ok(stdout.includes(GENUINE) && !stdout.includes(FORGED));
 }
 
+/** A stopping leader chooses among the running followers, so the rest of `others` stops first. */
+async function forceHandover(present, others) {
+  for (const node of others) if (node !== present) await node.kill('SIGTERM');
+  await present.kill('SIGTERM');
+  others.forEach((node) => node.start());
+}
+
 function crc32c(bytes) {
   let crc = ~0;
   for (const byte of bytes) {
@@ -119,10 +126,7 @@ test('a leader with another start offset is outvoted too', async () => {
   for (let i = 0; i < 30 && !logOf(leader).includes('differs=start'); i++) {
     const present = await cluster.leaderOf('notes');
     if (present === leader) await awaitRounds(2, [leader]);
-    else {
-      await present.kill('SIGTERM');
-      present.start();
-    }
+    else await forceHandover(present, others);
     await cluster.settled();
   }
   await assertRepaired(leader, 'start');
