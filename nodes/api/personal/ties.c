@@ -131,9 +131,10 @@ static void change_group(struct api_request *req)
     const char *key = account_group_key(group.owner);
     if (m.answer != ANSWER(REFUSED)) {
         submit_answer(req, key, &m);
-    } else if (tie_has_left(req->views, m.user, &group)) {
-        reply_ties(req);
-    } else if (api_require_rules(req, VIEW_ACCOUNTS, key, TIE_RULES) && group_leave(req, &group)) {
+        return;
+    }
+    if (tie_has_left(req->views, m.user, &group) ||
+        (api_require_rules(req, VIEW_ACCOUNTS, key, TIE_RULES) && group_leave(req, &group))) {
         reply_ties(req);
     }
 }

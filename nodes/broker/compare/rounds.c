@@ -74,7 +74,7 @@ static bool may_compare(const struct replica *r)
 static struct replica *current(struct comparer *c)
 {
     struct replica *r = c->group_id != 0 ? broker_replica_of_group(c->broker, c->group_id) : NULL;
-    if (!may_compare(r) || group_term(r->group).v != c->term) {
+    if (r == NULL || !may_compare(r) || group_term(r->group).v != c->term) {
         c->group_id = 0;
         return NULL;
     }
