@@ -35,15 +35,21 @@ async function textsOf(node) {
 const serves = (node, text) =>
   until(`${node.name} serves ${text}`, async () => (await textsOf(node)).every((t) => t === text));
 
-test('two homes that differ report it, and both keep their views', async () => {
-  await serves(n2, GENUINE);
-  await n2.kill('SIGTERM');
-  PARTITIONS.forEach((partition) => forge(n2, partition));
-  rmSync(join(n2.dir, 'data/views'), { recursive: true });
-  n2.start();
-  await serves(n2, FORGED);
+/** In all replicas, because a node may fold the leader's instead of its own. */
+async function stopAndReplace(from, to) {
   await Promise.all(cluster.nodes.map((node) => node.kill('SIGTERM')));
-  PARTITIONS.forEach((partition) => forge(n2, partition, FORGED, GENUINE));
+  for (const node of cluster.nodes)
+    PARTITIONS.forEach((partition) => forge(node, partition, from, to));
+}
+
+test('two homes that differ report it, and both keep their views', async () => {
+  for (const node of cluster.nodes) await serves(node, GENUINE);
+  await until('equal replicas', () => cluster.cli('log', 'verify'));
+  await stopAndReplace(GENUINE, FORGED);
+  rmSync(join(n2.dir, 'data/views'), { recursive: true });
+  cluster.nodes.forEach((node) => node.start());
+  await serves(n2, FORGED);
+  await stopAndReplace(FORGED, GENUINE);
 
   cluster.nodes.forEach((node) => cluster.rewrite(node, `${CONFIG}log.snapshot_ms = 1000`));
   n1.start();
@@ -57,6 +63,7 @@ test('two homes that differ report it, and both keep their views', async () => {
 });
 
 test('with the third home, the wrong node builds its views again', async () => {
+  await n3.kill('SIGTERM'); // it still runs if the first test has failed
   n3.start();
   await serves(n2, GENUINE);
   assert.equal(await assertShown(cluster, 'views'), n2);
