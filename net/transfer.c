@@ -9,7 +9,7 @@
 #include "base/backoff.h"
 #include "base/text/strbuf.h"
 #include "base/text/url.h"
-#include "net/transfer_thread.h"
+#include "net/transfer/thread.h"
 
 #define BODY_MAX       (1u << 20)
 #define ANSWER_MAX     (256u << 10)

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/env_ops.h"
 #include "base/error.h"
 #include "base/fiber/context.h"
 #include "base/fiber/sanitizers.h"
@@ -217,13 +218,38 @@ void fiber_wake(struct fiber *f)
     }
 }
 
+bool fiber_has_time(void)
+{
+    assert(current != NULL);
+    return env_now_ns(current->env) < current->env->scheduler.turn_end_ns;
+}
+
+int fiber_pace(void)
+{
+    if (!fiber_has_time()) {
+        return fiber_sleep(0);
+    }
+    fiber_await("turn"); /* for its guards */
+    return current->is_cancelled ? WEIR_ECLOSED : 0;
+}
+
 void fiber_cancel(struct fiber *f)
 {
     void (*interrupt)(void *data) = f->interrupt;
+    const bool is_sleeping = f->is_sleeping; /* then the fiber outlives the interruption */
     f->is_cancelled = true;
     f->interrupt = NULL;
-    fiber_wake(f);
     if (interrupt != NULL) {
         interrupt(f->interrupt_data);
     }
+    if (is_sleeping) {
+        work_stop(&f->sleep);
+        end_sleep(&f->sleep);
+    }
+}
+
+bool fiber_is_cancelled(void)
+{
+    assert(current != NULL);
+    return current->is_cancelled;
 }

@@ -55,8 +55,16 @@ int fiber_begin_sleep(struct fiber *fiber, uint64_t us);
 /* Ends a sleep early, in a later turn of the loop. It does nothing to a fiber that is awake. */
 void fiber_wake(struct fiber *fiber);
 
-/* The fiber may have returned when this does. */
+/* For long loops: false outside a turn of the loop's budget, which a sleep begins. */
+bool fiber_has_time(void);
+/* Waits for the next turn unless the fiber has time. Errors as fiber_sleep. */
+int fiber_pace(void);
+
+/* The fiber may have returned when this does. It has, if it only slept or was interrupted, and
+ * then waits for nothing else. */
 void fiber_cancel(struct fiber *fiber);
+/* Of the current fiber. */
+bool fiber_is_cancelled(void);
 /* The `what` of its wait. NULL: it runs. */
 const char *fiber_waits_for(const struct fiber *fiber);
 

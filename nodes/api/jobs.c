@@ -24,11 +24,6 @@ struct api_jobs {
     struct view_listener listener;
 };
 
-struct run {
-    struct api_request *req;
-    bool is_done;
-};
-
 bool api_job_request(struct api_request *req, const struct api_job *job, const char *name,
                      uint64_t id, uint32_t wait_ms)
 {
@@ -43,44 +38,28 @@ bool api_job_request(struct api_request *req, const struct api_job *job, const c
 
 /* --- One run --- */
 
-static void on_request_freed(void *data)
-{
-    struct task *t = data;
-    const struct run *run = t->state;
-    const struct job_queue *q = t->owner;
-    bool is_done = run->is_done || (q->job->ends_with_answer && run->req->status == 200);
-    task_end(t, is_done ? 0 : WEIR_EUNAVAILABLE);
-}
-
-static void run_job(struct api_request *req)
+static void handle(struct api_request *req, void *ret_is_done)
 {
     const struct job_queue *q = req->task->owner;
-    struct run *run = req->task->state;
-    run->is_done = api_run(req, q->job->run);
+    *(bool *)ret_is_done = api_run(req, q->job->run);
 }
 
-static void start(struct task *t)
+static int run_job(struct task *t)
 {
     const struct job_queue *q = t->owner;
-    struct run *run = t->state;
     struct api_request *req = api_request_new(q->jobs->api, &api_no_route);
+    bool is_done = false;
     if (req == NULL) {
-        task_end(t, WEIR_ENOMEM);
-        return;
+        return WEIR_ENOMEM;
     }
-    run->req = req;
     req->task = t;
     req->who.role = ACCOUNT_OPERATOR;
     memcpy(req->name, t->channel, sizeof(req->name));
-    (void)api_own(req, t, on_request_freed);
-    api_request_start(req, run_job);
-}
-
-/* Further operations are refused, so the request ends with its present ones. */
-static void abort_run(struct task *t)
-{
-    const struct run *run = t->state;
-    (void)api_take_exchange(run->req);
+    const int status = api_request_run_here(req, handle, &is_done);
+    if (fiber_is_cancelled()) {
+        return WEIR_ECLOSED;
+    }
+    return is_done || (q->job->ends_with_answer && status == 200) ? 0 : WEIR_EUNAVAILABLE;
 }
 
 /* --- The queues --- */
@@ -132,11 +111,9 @@ int api_jobs_new(struct api *api, struct api_jobs **ret_jobs, struct error *err)
         q->work = (struct task_work){.kind = q->job->kind,
                                      .running_max = AT_ONCE,
                                      .writes_outside = q->job->writes_outside,
-                                     .state_size = sizeof(struct run),
                                      .load = load,
                                      .wanted = is_wanted,
-                                     .start = start,
-                                     .abort = abort_run};
+                                     .run = run_job};
         int rc = task_queue_new(api->node, &q->work, q, &q->queue, err);
         if (rc != 0) {
             return rc;

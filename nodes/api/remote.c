@@ -1,5 +1,4 @@
 /* Requests that wait for a provider or for another node. */
-#include <assert.h>
 #include <errno.h>
 #include <stdarg.h>
 
@@ -9,6 +8,7 @@
 #include "config/redact.h"
 #include "net/transfer.h"
 #include "nodes/api/request.h"
+#include "nodes/runtime/await.h"
 
 METRIC_STATIC_ARRAY(
     counter, payment_requests, "weir_payments_provider_requests_total",
@@ -96,53 +96,13 @@ bool api_fetch(struct api_request *req, struct transfer *t, struct api_fetched *
 
 /* --- Nodes --- */
 
-/* One call, or a fan-out. */
-struct calling {
-    struct api_request *req;
-    struct call *call;
-    call_cb take;
-    void *data;
-    struct fanout *fanout;
-    struct fanout_events events;
-};
-
-static void give_up(void *data)
-{
-    struct calling *calling = data;
-    if (calling->call == NULL && calling->fanout == NULL) {
-        return; /* it has ended, but another operation has not */
-    }
-    call_cancel(&calling->call);
-    fanout_cancel(&calling->fanout);
-    (void)api_check(calling->req, WEIR_ECLOSED, "request");
-    api_resume(calling->req);
-}
-
-static bool await_calling(struct calling *calling, int started)
-{
-    if (started != 0) {
-        (void)api_check(calling->req, started, "call");
-        api_resume(calling->req);
-    }
-    return api_await_interruptibly(calling->req, "call", give_up, calling);
-}
-
-static void on_called(void *data, int rc, const void *reply)
-{
-    const struct calling *calling = data;
-    calling->take(calling->data, rc, reply);
-    api_resume(calling->req);
-}
-
 bool api_call_with(struct api_request *req, const struct config_node *to,
                    const ProtobufCMessage *request, call_cb take, void *data)
 {
-    struct calling calling = {.req = req, .take = take, .data = data};
-    if (!api_wait(req)) {
-        return api_await(req, "operations");
+    if (api_may_wait(req)) {
+        api_has_waited(req, await_call(req->node, to, request, take, data), "call");
     }
-    return await_calling(&calling,
-                         call_node(req->node, to, request, on_called, &calling, &calling.call));
+    return api_await(req, "operations");
 }
 
 struct copied_reply {
@@ -170,34 +130,13 @@ bool api_call(struct api_request *req, const struct config_node *to,
     return api_check(req, copy.rc == 0 && copy.message == NULL ? WEIR_ENOMEM : 0, "call");
 }
 
-static bool wants_target(void *data, uint32_t target)
-{
-    const struct fanout_events *events = &((const struct calling *)data)->events;
-    return events->wants == NULL || events->wants(events->data, target);
-}
-
-static void on_target_replied(void *data, uint32_t target, int rc, const void *reply)
-{
-    const struct fanout_events *events = &((const struct calling *)data)->events;
-    events->each(events->data, target, rc, reply);
-}
-
-static void on_all_replied(void *data)
-{
-    const struct calling *calling = data;
-    api_resume(calling->req);
-}
-
 bool api_fanout(struct api_request *req, const ProtobufCMessage *request,
                 struct fanout_events events)
 {
-    struct calling calling = {.req = req, .events = events};
-    const struct fanout_events own = {&calling, wants_target, on_target_replied, on_all_replied};
-    assert(events.done == NULL);
-    if (!api_wait(req)) {
-        return api_await(req, "operations");
+    if (api_may_wait(req)) {
+        api_has_waited(req, await_fanout(req->node, request, events), "call");
     }
-    return await_calling(&calling, fanout_start(req->node, request, &own, &calling.fanout));
+    return api_await(req, "operations");
 }
 
 const char *api_call_reason(int rc)

@@ -97,10 +97,12 @@ bool api_run(struct api_request *req, api_handler handler)
     return api_await(req, "operations");
 }
 
-static void finish(struct api_request *req)
+static int finish(struct api_request *req)
 {
     api_reply(req, req->prepared_status, json_incref(req->prepared));
+    const int status = req->status;
     request_free(req);
+    return status;
 }
 
 struct start {
@@ -109,17 +111,22 @@ struct start {
     void *data;
 };
 
-static void run_on_fiber(void *data)
+int api_request_run_here(struct api_request *req,
+                         void (*handler)(struct api_request *req, void *data), void *data)
 {
-    const struct start start = *(const struct start *)data;
-    struct api_request *req = start.req;
     req->fiber = fiber_current();
     req->resumed_ns = env_now_ns(req->node->env);
     if (!req->answered) {
-        start.handler(req, start.data);
+        handler(req, data);
     }
     api_await(req, "operations");
-    finish(req);
+    return finish(req);
+}
+
+static void run_on_fiber(void *data)
+{
+    const struct start start = *(const struct start *)data;
+    (void)api_request_run_here(start.req, start.handler, start.data);
 }
 
 void api_request_start_with(struct api_request *req,
@@ -129,7 +136,7 @@ void api_request_start_with(struct api_request *req,
     const int rc = fiber_start(req->node->env, run_on_fiber, &start);
     if (rc != 0) {
         (void)api_check(req, rc, "request");
-        finish(req);
+        (void)finish(req);
     }
 }
 
@@ -183,7 +190,7 @@ void api_request_run(const struct endpoint_call *call, api_handler handler)
 /* --- Waits --- */
 
 /* A request keeps its place from its first operation to its end. */
-static bool take_place(struct api_request *req)
+bool api_may_wait(struct api_request *req)
 {
     struct api *api = req->api;
     const bool is_first = list_empty(&req->link);
@@ -203,9 +210,15 @@ static bool take_place(struct api_request *req)
     return true;
 }
 
+void api_has_waited(struct api_request *req, int rc, const char *what)
+{
+    req->resumed_ns = env_now_ns(req->node->env);
+    (void)api_check(req, rc, what);
+}
+
 bool api_wait(struct api_request *req)
 {
-    return take_place(req) && api_check(req, fiber_begin_operation(req->fiber), "request");
+    return api_may_wait(req) && api_check(req, fiber_begin_operation(req->fiber), "request");
 }
 
 void api_resume(struct api_request *req)
@@ -230,7 +243,7 @@ bool api_await(struct api_request *req, const char *what)
 
 void api_start_sleep(struct api_request *req, uint64_t us)
 {
-    if (take_place(req)) {
+    if (api_may_wait(req)) {
         (void)api_check(req, fiber_begin_sleep(req->fiber, api_is_awaited(req) ? us : 0),
                         "request");
     }

@@ -108,6 +108,9 @@ extern const struct endpoint api_no_route; /* for those */
 void api_request_start(struct api_request *req, api_handler handler);
 void api_request_start_with(struct api_request *req,
                             void (*handler)(struct api_request *req, void *data), void *data);
+/* Runs it on the caller's fiber, and frees it. Returns the status of its answer in JSON, or 0. */
+int api_request_run_here(struct api_request *req,
+                         void (*handler)(struct api_request *req, void *data), void *data);
 /* Cancels all requests, for the end of the role. */
 void api_requests_cancel(struct api *api);
 /* Calls a handler unless the request is answered, and waits for what that has started. */
@@ -117,6 +120,10 @@ bool api_run(struct api_request *req, api_handler handler);
  * before, and the operation must not start. */
 bool api_wait(struct api_request *req);
 void api_resume(struct api_request *req);
+/* Around a function that waits by itself, such as those of nodes/runtime/await.h. False: as above.
+ * An error `rc` is answered. */
+bool api_may_wait(struct api_request *req);
+void api_has_waited(struct api_request *req, int rc, const char *what);
 /* Waits for all operations, even if the request is answered. So their callbacks can use the
  * caller's variables. `what` is for people, and static. */
 bool api_await(struct api_request *req, const char *what);

@@ -8,6 +8,7 @@
 
 #include "base/backoff.h"
 #include "base/logging.h"
+#include "base/state/transitions.h"
 #include "nodes/runtime/task_priv.h"
 #include "proto/messages.h"
 #include "views/accounts/restored.h"
@@ -24,6 +25,20 @@
 #define CHOICES_MAX  16    /* in a row, before all ready tasks are checked */
 #define PERCENT_MS   900
 #define RENEWALS     4 /* in one lease */
+
+static const struct state_row task_phases[] = {
+    [TASK_WAITING] = {"waiting", STATE(TASK_WAITING) | STATE(TASK_READY) | STATE(TASK_CLAIMING) |
+                                     STATE(TASK_RUNNING)},
+    [TASK_READY] = {"ready", STATE(TASK_WAITING) | STATE(TASK_CLAIMING) | STATE(TASK_RUNNING)},
+    [TASK_CLAIMING] = {"claiming", STATE(TASK_WAITING) | STATE(TASK_RUNNING)},
+    [TASK_RUNNING] = {"running", STATE(TASK_REPORTING)},
+    [TASK_REPORTING] = {"reporting", STATE(TASK_WAITING)},
+};
+
+static void enter_phase(struct task *t, enum task_phase phase)
+{
+    STATE_CHANGE(task_phases, t->phase, phase);
+}
 
 static void on_task_timer(struct env_timer *timer);
 static void on_queue_timer(struct env_timer *timer);
@@ -91,7 +106,6 @@ static void task_free(struct task *t)
     map_remove(&t->queue->tasks, &t->in_map);
     list_remove(&t->link);
     env_timer_close(&t->timer);
-    env_timer_close(&t->retry);
     free(t);
 }
 
@@ -99,7 +113,7 @@ static void wait_for(struct task *t, uint64_t ms)
 {
     const struct task_queue *q = t->queue;
     uint64_t busy_ms = q->work->order == TASK_BY_TIME ? q->n_running * BUSY_MS : 0;
-    t->phase = TASK_WAITING;
+    enter_phase(t, TASK_WAITING);
     list_remove(&t->link);
     env_timer_start(&t->timer, (MIN(ms, WAIT_MAX_MS) + rank_of(t) * RANK_MS + busy_ms) * 1000,
                     on_task_timer);
@@ -210,45 +224,49 @@ static void check_trial(struct task_queue *q)
     }
 }
 
+static void end_run(struct task *t, int status)
+{
+    enter_phase(t, TASK_REPORTING);
+    t->status = status;
+    t->fiber = NULL;
+    t->progress = NULL;
+    task_order_leave(t);
+    env_timer_start(&t->timer, 0, on_task_timer);
+}
+
+static void run_on_fiber(void *data)
+{
+    struct task *t = data;
+    t->fiber = fiber_current();
+    end_run(t, t->queue->work->run(t));
+}
+
 static void run(struct task *t, int64_t epoch)
 {
-    t->phase = TASK_RUNNING;
+    enter_phase(t, TASK_RUNNING);
     t->epoch = epoch;
-    t->aborted = t->late = t->yields = false;
+    t->late = t->yields = false;
     t->wait_ms = 0;
     t->refusal = NULL;
     t->error[0] = '\0';
     env_timer_start(&t->timer, renewal_ms(t) * 1000, on_task_timer);
-    t->slice = (struct work){.data = t};
     if (!task_order_enter(t)) {
-        task_yield(t);
+        end_run(t, task_yield(t));
         return;
     }
-    if (work_init(t->node->env, &t->slice) == 0) {
-        t->state = calloc(1, t->queue->work->state_size + 1);
+    const int rc = fiber_start(t->node->env, run_on_fiber, t);
+    if (rc != 0) {
+        end_run(t, rc);
+        return;
     }
-    if (t->state == NULL) {
-        task_end(t, WEIR_ENOMEM);
-    } else {
-        t->queue->work->start(t);
-        check_trial(t->queue);
-    }
+    check_trial(t->queue);
 }
 
-static void abort_run(struct task *t)
+/* The run may have ended when this returns. */
+static void cancel_run(struct task *t)
 {
-    if (t->aborted) {
-        return;
-    }
-    t->aborted = true;
-    if (t->next != NULL) {
-        return; /* task_records.c ends it */
-    }
-    if (t->queue->work->abort != NULL) {
-        t->queue->work->abort(t);
-    } else {
-        task_end(t, WEIR_ECLOSED);
-    }
+    assert(t->phase == TASK_RUNNING);
+    fiber_cancel(t->fiber);
 }
 
 bool task_holds_lease(const struct task *t)
@@ -256,30 +274,17 @@ bool task_holds_lease(const struct task *t)
     return t->epoch == 0 || since_ms(t, t->confirmed_ns) < task_lease_ms(t->queue->work->kind) / 2;
 }
 
-static void run_slice(struct work *slice)
-{
-    struct task *t = slice->data;
-    t->slice_step(t);
-}
-
-void task_slice_start(struct task *t, uint64_t delay_us, task_step_cb step)
-{
-    assert(t->phase == TASK_RUNNING);
-    t->slice_step = step;
-    work_start(&t->slice, delay_us, run_slice);
-}
-
-/* Aborts it without a failure. */
+/* Cancels it without a failure. */
 static void interrupt(struct task *t)
 {
     t->yields = true;
-    abort_run(t);
+    cancel_run(t);
 }
 
 static bool is_idle(struct share_slot *slot)
 {
     const struct task *t = container_of(slot, struct task, slot);
-    return t->queue->work->is_idle != NULL && t->queue->work->is_idle(t);
+    return t->queue->work->is_idle != NULL && t->progress != NULL && t->queue->work->is_idle(t);
 }
 
 static void on_displaced(struct share_slot *slot)
@@ -289,25 +294,10 @@ static void on_displaced(struct share_slot *slot)
     interrupt(t);
 }
 
-void task_yield(struct task *t)
+int task_yield(struct task *t)
 {
     t->yields = true;
-    task_end(t, 0);
-}
-
-void task_end(struct task *t, int status)
-{
-    assert(t->phase == TASK_RUNNING && t->next == NULL);
-    t->status = status;
-    task_order_leave(t);
-    if (t->state != NULL && t->queue->work->cleanup != NULL) {
-        t->queue->work->cleanup(t);
-    }
-    work_close(&t->slice);
-    free(t->state);
-    t->state = NULL;
-    t->phase = TASK_REPORTING;
-    env_timer_start(&t->timer, 0, on_task_timer);
+    return 0;
 }
 
 /* --- Steps in the log --- */
@@ -319,7 +309,7 @@ void task_fill_step(const struct task *t, enum task_step what, Weir__TaskStep *s
     step->kind = work->kind;
     step->step = what;
     step->epoch = what == TASK_CLAIM ? 0 : t->epoch;
-    if (t->phase == TASK_RUNNING && work->percent != NULL) {
+    if (t->progress != NULL && work->percent != NULL) {
         step->percent = work->percent(t);
     }
 }
@@ -417,7 +407,7 @@ static void renew(struct task *t)
     env_timer_start(&t->timer, next_ms * 1000, on_task_timer);
     if (!is_served(t) ||
         (read_stored(t) == 0 && (t->stored.epoch != t->epoch || t->stored.again))) {
-        abort_run(t);
+        cancel_run(t);
     } else if (is_paused(t) || task_order_ends_turn(t)) {
         interrupt(t);
     }
@@ -433,7 +423,7 @@ static void begin(struct task *t)
     list_push_back(&t->queue->running, &t->link);
     t->takes_over = t->stored.epoch != 0;
     if (needs_claim(t)) {
-        t->phase = TASK_CLAIMING;
+        enter_phase(t, TASK_CLAIMING);
         report(t, TASK_CLAIM, "");
     } else {
         run(t, 0);
@@ -457,7 +447,7 @@ static void enqueue(struct task *t)
         begin(t);
         return;
     }
-    t->phase = TASK_READY;
+    enter_phase(t, TASK_READY);
     list_push_back(&q->ready, &t->link);
     if (has_place) {
         env_timer_start(&q->timer, 0, on_queue_timer);
@@ -502,12 +492,11 @@ static struct task *task_new(struct task_queue *q, const char *channel, uint64_t
         return NULL;
     }
     *t = (struct task){.owner = q->owner, .node = q->node, .id = id, .queue = q};
-    t->timer.data = t->retry.data = t->report.data = t->catch_up.data = t;
+    t->timer.data = t->report.data = t;
     (void)snprintf(t->channel, sizeof(t->channel), "%s", channel);
     list_init(&t->link);
     map_add(&q->tasks, &t->in_map, hash);
-    if (env_timer_init(q->node->env, &t->timer) != 0 ||
-        env_timer_init(q->node->env, &t->retry) != 0) {
+    if (env_timer_init(q->node->env, &t->timer) != 0) {
         task_free(t);
         return NULL;
     }
@@ -641,7 +630,7 @@ static void on_homes_changed(void *data)
     {
         struct task *t = container_of(it, struct task, in_map);
         if (t->phase == TASK_RUNNING && !is_served(t)) {
-            abort_run(t);
+            cancel_run(t);
         }
     }
     task_queue_reload(q);
@@ -741,7 +730,7 @@ void task_queue_free(struct task_queue *q, void (*cb)(void *data), void *data)
         if (t->phase == TASK_WAITING || t->phase == TASK_READY) {
             task_free(t);
         } else if (t->phase == TASK_RUNNING) {
-            abort_run(t);
+            cancel_run(t);
         }
     }
     free_when_idle(q);

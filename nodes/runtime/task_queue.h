@@ -7,22 +7,24 @@
  * the task's channel run it. Other nodes ignore offers, and `load` runs again when this node serves
  * other partitions.
  *
+ * A run is a function on its own fiber (base/fiber/fiber.h). That is cancelled when the claim or the
+ * place is lost, or the node stops. Its waits then return WEIR_ECLOSED, and it returns.
+ *
  * While older nodes run, the log accepts no claims for newer kinds. A task then runs without one,
  * `unclaimed_ms` after its first offer: that leaves it to an older node which works on it. Loop
  * thread. */
 #ifndef NODES_RUNTIME_TASK_QUEUE_H
 #define NODES_RUNTIME_TASK_QUEUE_H
 
+#include "base/fiber/fiber.h"
 #include "base/limits/shares.h"
 #include "base/map.h"
-#include "base/scheduler.h"
 #include "nodes/runtime/role.h"
 #include "nodes/site/channel_owner.h"
 #include "views/lifecycle/task.h"
 #include "views/record.h"
 
 struct task;
-typedef void (*task_step_cb)(struct task *task);
 
 /* Which task gets a place among the running ones. An account is the owner of the task's channel. */
 enum task_order {
@@ -30,7 +32,7 @@ enum task_order {
     /* Heavy work. An account runs one task at a time, and the account that has used the least time
      * is next. The tasks pause while their channel is suspended or closed. */
     TASK_BY_TIME,
-    /* Work without an end, in the slots of base/limits/shares.h. A displaced task is aborted, and
+    /* Work without an end, in the slots of base/limits/shares.h. A displaced task is cancelled, and
      * waits again. */
     TASK_BY_SLOTS,
 };
@@ -44,7 +46,6 @@ struct task_work {
     /* For TASK_BY_TIME, if a run can't be continued. While all places are taken, the newest task
      * gives way after this time, and starts again later. The others run to their end. 0: none. */
     uint32_t last_place_turn_ms;
-    size_t state_size;
     /* Offers the tasks that exist at the start, once the views are ready. May be NULL. */
     int (*load)(void *owner);
     /* False: there is nothing to do, or not for this queue. NULL: true while the view has the
@@ -52,18 +53,17 @@ struct task_work {
     bool (*wanted)(const struct task *task);
     /* True: it is not claimed yet, and this is asked again in a second. May be NULL. */
     bool (*must_wait)(const struct task *task);
-    /* task_end follows, now or later. */
-    task_step_cb start;
-    /* The claim or the place is lost, or the node stops: makes task_end follow. Not called during
-     * task_write or task_catch_up, which end the task themselves. NULL: it ends at once; `cleanup`
-     * cancels the work. */
-    task_step_cb abort;
-    task_step_cb cleanup;                         /* at its end; may be NULL */
+    /* 0: it is done; else it is tried again. */
+    int (*run)(struct task *task);
     unsigned (*percent)(const struct task *task); /* may be NULL */
     /* For TASK_BY_SLOTS. True: it makes no use of its slot now. May be NULL. */
     bool (*is_idle)(const struct task *task);
 };
 
+/*   waiting -> ready -> claiming -> running -> reporting -> waiting
+ *
+ * A task with a free place skips `ready`, and one beside older nodes `claiming`. It waits again if
+ * it is no longer due, or its claim has failed. */
 enum task_phase {
     TASK_WAITING, /* for its time */
     TASK_READY,   /* for a place among the running ones */
@@ -88,12 +88,10 @@ struct task {
     const struct node *node;
     char channel[NAME_LEN_MAX + 1];
     uint64_t id;
-    int64_t epoch; /* 0: it runs without a claim */
-    void *state;   /* zeroed, of state_size; from `start` to `cleanup` */
-    bool aborted;
+    int64_t epoch;  /* 0: it runs without a claim */
+    void *progress; /* set by `run`; `percent` and `is_idle` are called only while it is not NULL */
     bool takes_over; /* from a holder whose lease has ended */
     enum verdict write_verdict;
-    struct work slice; /* of task_slice_start, for work_has_time and work_stop */
     struct {
         bool exists, erases, again;
         uint32_t failures;
@@ -101,7 +99,7 @@ struct task {
         char subject[TASK_SUBJECT_MAX + 1];
     } stored; /* as the view had it last */
 
-    /* For task_end */
+    /* For the end of a run */
     uint32_t wait_ms;               /* the least pause after this failure */
     const char *refusal;            /* static; another try would fail, too */
     char error[TASK_ERROR_MAX + 1]; /* is stored with the failure; "": the name of its status */
@@ -114,26 +112,19 @@ struct task {
     struct channel_owner account; /* unless TASK_BY_ARRIVAL */
     struct share_slot slot;
     uint64_t started_ns; /* of this run */
-    struct env_timer timer, retry;
-    task_step_cb slice_step;
+    struct env_timer timer;
+    struct fiber *fiber; /* of this run */
     int status;
     uint64_t offered_ns, reported_ns, confirmed_ns;
     struct view_submit report;
     enum task_step reported;
     bool reporting, late, yields;
-    struct view_catch_up catch_up;
-    task_step_cb next; /* not NULL: task_write or task_catch_up is under way */
-    enum view_topic topic;
-    struct task_record *records; /* those that are not written yet */
-    size_t n_records;
-    size_t n_sent, n_answered; /* of them, in this attempt */
-    struct task_record own;    /* of task_write */
 };
 
 struct task_queue;
 int task_queue_new(const struct node *node, const struct task_work *work, void *owner,
                    struct task_queue **ret_queue, struct error *err);
-/* Aborts its tasks; their leases end by themselves. cb runs now or later. May be NULL. */
+/* Cancels its tasks; their leases end by themselves. cb runs now or later. May be NULL. */
 void task_queue_free(struct task_queue *queue, void (*cb)(void *data), void *data);
 /* While the node stops: its running tasks yield, so that another node need not wait for their
  * leases. Call it until it returns true. Needs rules level 14. */
@@ -147,29 +138,28 @@ int task_offer_later(struct task_queue *queue, const char *channel, uint64_t id)
 
 /* --- For a running task --- */
 
-/* 0: it is done; else it is tried again. */
-void task_end(struct task *task, int status);
 /* For TASK_BY_TIME. True: it is the turn of a task that waits for this place. */
 bool task_delays_others(const struct task *task);
-/* Ends this run without a failure; the task waits for a place again. Needs rules level 14. */
-void task_yield(struct task *task);
+/* `return task_yield(task)` ends this run without a failure; the task waits for a place again.
+ * Needs rules level 14. */
+int task_yield(struct task *task);
 /* False: another node may have taken over. Begin nothing that must not be done twice. */
 bool task_holds_lease(const struct task *task);
-/* Runs `step` as a slice of long work, like work_start. The end of the task cancels it. */
-void task_slice_start(struct task *task, uint64_t delay_us, task_step_cb step);
-/* Produces a record (views_submit_message) until the log has it, then calls `next`. The verdict is
- * in task->write_verdict. */
-void task_write(struct task *task, enum view_topic topic, const char *name,
-                const ProtobufCMessage *message, task_step_cb next);
+
+/* These four wait, and return WEIR_ECLOSED if the run was cancelled before or meanwhile. The run
+ * ends after any error of theirs. */
+
+/* Produces a record (views_submit_message) until the log has it. The verdict is in
+ * task->write_verdict. */
+int task_write(struct task *task, enum view_topic topic, const char *name,
+               const ProtobufCMessage *message);
 /* The same for packed records, which share syncs. Each is stored only after those before it in its
- * partition, but may be stored again. Borrows the array, and closes its values. */
-void task_write_all(struct task *task, enum view_topic topic, struct task_record *records, size_t n,
-                    task_step_cb next);
-/* Calls `next` once this node has everything that the task's previous holder wrote under this
- * key. */
-void task_catch_up(struct task *task, enum view_topic topic, const char *key, task_step_cb next);
-void task_catch_up_partition(struct task *task, enum view_topic topic, uint32_t partition,
-                             task_step_cb next);
+ * partition, but may be stored again. Closes their values. */
+int task_write_all(struct task *task, enum view_topic topic, struct task_record *records, size_t n);
+/* Until this node has everything that the task's previous holder wrote under this key. */
+int task_catch_up(struct task *task, enum view_topic topic, const char *key);
+int task_catch_up_partition(struct task *task, enum view_topic topic, uint32_t partition);
+
 /* Fills in the task and its epoch. */
 void task_fill_step(const struct task *task, enum task_step what, Weir__TaskStep *step);
 

@@ -19,7 +19,7 @@
 #include "base/system/resources.h"
 #include "base/system/time_gauge.h"
 #include "base/text/strbuf.h"
-#include "net/transfer_thread.h"
+#include "net/transfer/thread.h"
 #include "nodes/api/search/feed.h"
 #include "streams.h"
 #include "views/store.h"

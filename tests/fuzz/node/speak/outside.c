@@ -1,8 +1,8 @@
-/* Outside services. It replaces net/transfer_thread.c: each request gets the newest scripted answer
+/* Outside services. It replaces net/transfer/thread.c: each request gets the newest scripted answer
  * whose subject is a part of its URL. */
 #include <string.h>
 
-#include "net/transfer_thread.h"
+#include "net/transfer/thread.h"
 #include "speak/protocol.h"
 
 #define SCRIPTED_MAX 1000

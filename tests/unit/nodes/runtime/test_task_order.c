@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/env_ops.h"
+#include "base/fiber/signal.h"
 #include "nodes/runtime/task_priv.h"
 #include "proto/messages.h"
 #include "views/accounts/standing.h"
@@ -18,6 +19,7 @@ static const char *const owners[IDS] = {"", "ann", "ann", "ann", "bob", "eve"};
 static struct task_work work;
 static struct task_queue *queue;
 static struct task *running[IDS];
+static struct fiber_signal told[IDS];
 static bool wanted[IDS], checked[IDS];
 static struct env_ops ops;
 static uint64_t (*real_now_ns)(struct env *env);
@@ -34,15 +36,14 @@ static bool is_wanted(const struct task *t)
     return wanted[t->id];
 }
 
-static void start(struct task *t)
+/* A run that is told to end yields if its task is still wanted. */
+static int run_until_told(struct task *t)
 {
     assert_int_equal(t->stored.failures, 0);
     running[t->id] = t;
-}
-
-static void cleanup(struct task *t)
-{
+    const int rc = fiber_signal_await(&told[t->id], "test");
     running[t->id] = NULL;
+    return rc == 0 && wanted[t->id] ? task_yield(t) : rc;
 }
 
 static void open_queue(enum task_order order)
@@ -60,8 +61,8 @@ static void open_queue(enum task_order order)
         (void)two_nodes_submit(VIEW_ACCOUNTS, user.name, &user.base);
         (void)two_nodes_submit(VIEW_ACCOUNTS, channel.name, &channel.base);
     }
-    work = (struct task_work){
-        KIND, order, .running_max = 2, .wanted = is_wanted, .start = start, .cleanup = cleanup};
+    work = (struct task_work){KIND, order, .running_max = 2, .wanted = is_wanted,
+                              .run = run_until_told};
     assert_int_equal(task_queue_new(&nodes[0], &work, NULL, &queue, NULL), 0);
 }
 
@@ -93,7 +94,7 @@ static void finish(enum id id)
 {
     RUN_UNTIL(running[id] != NULL);
     wanted[id] = false;
-    task_end(running[id], 0);
+    fiber_signal_raise(&told[id]);
 }
 
 static void one_account__leaves_a_place_to_others(void **state)
@@ -118,7 +119,7 @@ static void account_with_the_least_time__is_next_and_the_others_finish(void **st
     assert_false(task_delays_others(running[BOB]));
     offer(EVE);
     RUN_UNTIL(task_delays_others(running[ANN]));
-    task_yield(running[ANN]);
+    fiber_signal_raise(&told[ANN]);
     assert_false(task_delays_others(running[BOB]));
     finish(EVE);
     finish(ANN_OTHER);
@@ -135,7 +136,7 @@ static void task__yields_to_another_channel_without_a_failure(void **state)
     assert_false(task_delays_others(running[ANN]));
     offer(ANN_OTHER);
     assert_true(task_delays_others(running[ANN]));
-    task_yield(running[ANN]);
+    fiber_signal_raise(&told[ANN]);
     finish(ANN_OTHER);
     finish(ANN_AGAIN);
     finish(ANN);

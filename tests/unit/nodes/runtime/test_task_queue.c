@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/fiber/signal.h"
 #include "nodes/homes/priv.h"
 #include "nodes/runtime/task_queue.h"
 #include "proto/chat.pb-c.h"
@@ -17,6 +18,9 @@ static struct {
     struct task *running;
     unsigned node;
     int64_t epoch;
+    struct fiber_signal told;
+    int status;
+    void (*errand)(struct task *t); /* what it does when it is told; NULL: it returns */
 } items[IDS];
 
 static bool is_wanted(const struct task *t)
@@ -25,26 +29,31 @@ static bool is_wanted(const struct task *t)
     return items[t->id].wanted;
 }
 
-static void start(struct task *t)
+static int run(struct task *t)
 {
     assert_null(items[t->id].running);
     items[t->id].running = t;
     items[t->id].n_runs++;
     items[t->id].node = t->node == &nodes[1];
     items[t->id].epoch = t->epoch;
-}
-
-static void cleanup(struct task *t)
-{
+    int rc = 0;
+    while ((rc = fiber_signal_await(&items[t->id].told, "test")) == 0 &&
+           items[t->id].errand != NULL) {
+        items[t->id].errand(t);
+        items[t->id].errand = NULL;
+    }
     items[t->id].running = NULL;
+    return rc != 0 ? rc : items[t->id].status;
 }
 
-static const struct task_work work = {.kind = KIND,
-                                      .running_max = 1,
-                                      .unclaimed_ms = 50,
-                                      .wanted = is_wanted,
-                                      .start = start,
-                                      .cleanup = cleanup};
+static void end_run(uint64_t id, int status)
+{
+    items[id].status = status;
+    fiber_signal_raise(&items[id].told);
+}
+
+static const struct task_work work = {
+    .kind = KIND, .running_max = 1, .unclaimed_ms = 50, .wanted = is_wanted, .run = run};
 
 static void start_queue(unsigned node)
 {
@@ -101,7 +110,7 @@ static void offer(unsigned node, uint64_t id)
 static void finish(uint64_t id)
 {
     items[id].wanted = false;
-    task_end(items[id].running, 0);
+    end_run(id, 0);
 }
 
 static int copy_failures(void *failures, const Weir__Task *task)
@@ -157,7 +166,7 @@ static void task__that_fails_delays_no_other(void **state)
     offer(0, 2);
     offer(0, 3);
     items[1].running->wait_ms = 3600000;
-    task_end(items[1].running, WEIR_EUNAVAILABLE);
+    end_run(1, WEIR_EUNAVAILABLE);
     for (uint64_t id = 2; id <= 3; id++) {
         RUN_UNTIL(items[2].running != NULL || items[3].running != NULL);
         finish(items[2].running != NULL ? 2 : 3);
@@ -172,7 +181,7 @@ static void task__that_fails_is_tried_again(void **state)
     start_queue(0);
     offer(0, 1);
     RUN_UNTIL(items[1].running != NULL);
-    task_end(items[1].running, WEIR_EUNAVAILABLE);
+    end_run(1, WEIR_EUNAVAILABLE);
     RUN_UNTIL(items[1].running != NULL);
     assert_int_equal(items[1].running->stored.failures, 1);
 }
@@ -248,9 +257,11 @@ static void task__offered_before_the_node_knows_the_homes_runs(void **state)
 static struct task_record records[3];
 static bool is_written;
 
-static void on_written(struct task *t)
+static int write_status;
+
+static void write_all(struct task *t)
 {
-    (void)t;
+    write_status = task_write_all(t, VIEW_CHAT, records, 3);
     is_written = true;
 }
 
@@ -268,7 +279,8 @@ static void write_records(void)
     }
     is_written = false;
     fake_log.hold_acks = true;
-    task_write_all(items[1].running, VIEW_CHAT, records, 3, on_written);
+    items[1].errand = write_all;
+    fiber_signal_raise(&items[1].told);
     RUN_UNTIL(fake_log.n_produced > 0);
 }
 
@@ -300,6 +312,21 @@ static void task_write_all__begins_no_batch_before_the_last_is_stored(void **sta
     finish(1);
 }
 
+static void task_write_all__ends_with_a_stopping_node(void **state)
+{
+    bool is_freed = false;
+    (void)state;
+    write_records();
+    task_queue_free(queues[0], set_flag, &is_freed);
+    queues[0] = NULL;
+    assert_false(is_freed); /* the records are under way */
+    fake_log.produce_status = WEIR_EUNKNOWN;
+    fake_log_release();
+    RUN_UNTIL(is_freed);
+    assert_int_equal(write_status, WEIR_ECLOSED);
+    assert_int_equal(fake_log.n_produced, 3);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -319,6 +346,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(task_write_all__repeats_a_failed_batch,
                                         setup_with_older_nodes, teardown),
         cmocka_unit_test_setup_teardown(task_write_all__begins_no_batch_before_the_last_is_stored,
+                                        setup_with_older_nodes, teardown),
+        cmocka_unit_test_setup_teardown(task_write_all__ends_with_a_stopping_node,
                                         setup_with_older_nodes, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

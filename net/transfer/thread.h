@@ -5,7 +5,7 @@
 
 #include <pthread.h>
 
-#include "net/transfer_curl.h"
+#include "net/transfer/curl.h"
 
 struct transfer_thread {
     struct env *env;

@@ -1,4 +1,4 @@
-#include "net/transfer_thread.h"
+#include "net/transfer/thread.h"
 
 #include <assert.h>
 

@@ -1,4 +1,4 @@
-#include "net/transfer_curl.h"
+#include "net/transfer/curl.h"
 
 #include <assert.h>
 #include <errno.h>
