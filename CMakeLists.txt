@@ -96,7 +96,8 @@ endfunction()
 # weir_layer(NAME [SOURCES ...] DEPS ... PKGS ...): one folder, one static library, by default of
 # all its C files. It can include "NAME/x.h" of its own folder, the headers of the layers in DEPS
 # (not of their dependencies) and the pkg-config packages in PKGS. Anything else does not compile,
-# because each layer has an include root of its own. FOLDERS makes one layer of several folders.
+# because each layer has an include root of its own. FOLDERS names the folders if they are not
+# the current one.
 function(weir_layer name)
   cmake_parse_arguments(L "" "" "FOLDERS;SOURCES;DEPS;PKGS;LIBS" ${ARGN})
   foreach(folder ${L_FOLDERS})

@@ -2,11 +2,18 @@
 add_subdirectory(detour)
 add_subdirectory(homes)
 add_subdirectory(upstream)
-# What roles share. These folders call each other, so they are one layer.
-weir_layer(nodes/shared FOLDERS nodes/runtime nodes/services nodes/site
-  DEPS base config config/move net log clients/log store media media/input views proto
-    nodes/detour nodes/homes nodes/upstream
-  PKGS libsodium jansson libprotobuf-c libutf8proc libpcre2-8 fribidi)
+# What roles share: three layers, each of which can include only those before it.
+set(shared_layers)
+foreach(layer nodes/runtime nodes/site nodes/services)
+  weir_layer(${layer} FOLDERS ${layer}
+    DEPS base config config/move net log clients/log store media media/input views proto
+      nodes/detour nodes/homes nodes/upstream ${shared_layers}
+    PKGS libsodium jansson libprotobuf-c libutf8proc libpcre2-8 fribidi)
+  list(APPEND shared_layers ${layer})
+endforeach()
+# In DEPS, nodes/shared names all three.
+add_library(weir_nodes_shared INTERFACE)
+target_link_libraries(weir_nodes_shared INTERFACE weir_nodes_services weir_nodes_site weir_nodes_runtime)
 add_subdirectory(broker)
 add_subdirectory(bootstrap)
 add_subdirectory(commands)

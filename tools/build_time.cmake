@@ -15,13 +15,15 @@ function(weir_precompile target)
   endif()
 endfunction()
 
+set(shared_layers weir_nodes_runtime weir_nodes_site weir_nodes_services)
+
 foreach(layer base config net log consensus store media media_input)
   weir_precompile(weir_${layer} base/bytes.h base/env.h)
 endforeach()
 foreach(layer clients_backup clients_cli nodes_commands nodes_upstream)
   weir_precompile(weir_${layer} jansson.h base/env.h config/config.h)
 endforeach()
-foreach(target weir weir_nodes_shared weir_nodes_edge weir_nodes_ingest
+foreach(target weir ${shared_layers} weir_nodes_edge weir_nodes_ingest
     weir_nodes_maintenance_recordings)
   weir_precompile(${target} jansson.h nodes/runtime/role.h proto/messages.h
     proto/accounts.pb-c.h proto/lifecycle.pb-c.h)
@@ -45,7 +47,7 @@ endfunction()
 set(cold_layers weir_config weir_clients_cli weir_nodes_commands weir_nodes_bootstrap)
 if(WEIR_ASAN AND NOT WEIR_FUZZ)
   # Unit tests spend less time in these than the optimiser would.
-  weir_optimise(-O0 ${cold_layers} weir weir_nodes_shared weir_nodes_api weir_nodes_chat
+  weir_optimise(-O0 ${cold_layers} weir ${shared_layers} weir_nodes_api weir_nodes_chat
     weir_nodes_edge weir_nodes_ingest weir_nodes_upstream)
 else()
   weir_optimise(-O1 ${cold_layers})

@@ -4,6 +4,7 @@
 #include "nodes/api/homes.h"
 #include "nodes/api/subject.h"
 #include "nodes/runtime/task_queue.h"
+#include "nodes/services/dispatch.h"
 
 #define TABLES_MAX 128
 

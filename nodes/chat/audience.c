@@ -4,8 +4,8 @@
 #include "nodes/chat/feed/mirror.h"
 #include "nodes/chat/feed/server.h"
 #include "nodes/chat/link/forward.h"
+#include "nodes/services/admission/watcher.h"
 #include "nodes/services/relays/relays.h"
-#include "nodes/site/audience/watcher.h"
 #include "nodes/upstream/confirmation.h"
 
 /* A reader is checked in one of that many calls of rooms_check_readers. */

@@ -12,6 +12,7 @@
 #include "nodes/chat/link/remote.h"
 #include "nodes/chat/other_room.h"
 #include "nodes/chat/policy.h"
+#include "nodes/services/dispatch.h"
 #include "nodes/upstream/drain.h"
 #include "views/recording/recording.h"
 

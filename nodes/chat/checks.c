@@ -3,8 +3,8 @@
 #include <stdlib.h>
 
 #include "base/system/map_key.h"
+#include "nodes/services/admission/watcher.h"
 #include "nodes/site/audience/standing.h"
-#include "nodes/site/audience/watcher.h"
 #include "proto/accounts.pb-c.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/accounts/private.h"

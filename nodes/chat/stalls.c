@@ -1,7 +1,7 @@
 #include "nodes/chat/stalls.h"
 
 #include "nodes/chat/feed/mirror.h"
-#include "nodes/runtime/condition.h"
+#include "nodes/services/health/condition.h"
 #include "views/stop/stop.h"
 
 /* Longer than a mirror's change of its hop, and than the pause between two answers of a node. */

@@ -1,7 +1,7 @@
 /* Faults that a node names for the operator. While it has any, it reports them to every broker, so
  * a reader needs neither that node nor a controller.
  *
- *   nodes/runtime/condition.h         collects them
+ *   nodes/services/health/condition.h         collects them
  *   nodes/program/problem_reports.h  sends them
  *   nodes/broker/cluster/problems.h  keeps them for a few seconds
  *   nodes/runtime/json/problems.h    reads them, for the status, the doctor and the admin screen */

@@ -9,8 +9,8 @@
 #include "base/metrics.h"
 #include "base/system/resources.h"
 #include "nodes/ingest/disk_trend.h"
-#include "nodes/runtime/disk_forecast.h"
 #include "nodes/runtime/disk_space.h"
+#include "nodes/services/health/disk_forecast.h"
 
 #define SAMPLE_US      5000000u
 #define STAT_LINE_SIZE 256

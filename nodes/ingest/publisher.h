@@ -45,7 +45,7 @@ struct publisher {
     bool parsing;             /* input is being parsed: send no output now */
     bool is_held;
     /* Of an unattended rank: the wall time when a person set it up. Only a later end of a broadcast
-     * pauses it; it is then refused with HOLD_PAUSE_TEXT (nodes/services/encoders/hold.h). */
+     * pauses it; it is then refused with HOLD_PAUSE_TEXT (nodes/site/hold.h). */
     int64_t configured_ms;
     bool is_complete;                 /* its stream has ended properly, and all of it is stored */
     enum lifecycle_origin origin;     /* for its claims */

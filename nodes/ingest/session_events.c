@@ -3,7 +3,7 @@
 
 #include "nodes/ingest/health_report.h"
 #include "nodes/ingest/session_priv.h"
-#include "nodes/services/encoders/hold.h"
+#include "nodes/site/hold.h"
 #include "views/recording/recording.h"
 #include "views/stop/withheld.h"
 

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "nodes/ingest/session_priv.h"
-#include "nodes/services/encoders/hold.h"
+#include "nodes/site/hold.h"
 
 #define PROBE_TICKS    (2 * TICKS_PER_S) /* more than DEAD_TICKS, and than a failed request takes */
 #define HANDOVER_TICKS (10 * TICKS_PER_S) /* for a backup to get a keyframe, and to claim */

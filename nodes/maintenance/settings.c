@@ -8,7 +8,7 @@
 #include "net/json/text.h"
 #include "nodes/homes/homes.h"
 #include "nodes/runtime/calls/calls.h"
-#include "nodes/runtime/condition.h"
+#include "nodes/services/health/condition.h"
 #include "nodes/site/site_limits.h"
 #include "proto/calls/settings.pb-c.h"
 

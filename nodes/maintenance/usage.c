@@ -5,8 +5,8 @@
 #include "base/system/cpu_limit.h"
 #include "nodes/homes/homes.h"
 #include "nodes/homes/usage.h"
-#include "nodes/runtime/condition.h"
 #include "nodes/runtime/disk_space.h"
+#include "nodes/services/health/condition.h"
 
 /* The store refuses a part that would pass the limit, so a full disk stays just above it. */
 #define PART_BYTES (UINT64_C(16) << 20)

@@ -1,9 +1,9 @@
 /* Measures how long an fsync takes in the data folder or the media folder, and publishes that as
- * the gauges of nodes/runtime/condition.h. Front loop. */
+ * the gauges of nodes/services/health/condition.h. Front loop. */
 #ifndef NODES_PROGRAM_DISK_WATCH_H
 #define NODES_PROGRAM_DISK_WATCH_H
 
-#include "nodes/runtime/condition.h"
+#include "nodes/services/health/condition.h"
 
 #define DISK_WATCH_SECONDS 25
 

@@ -4,7 +4,7 @@
 
 #include "base/address.h"
 #include "clients/log/controller.h"
-#include "nodes/runtime/condition.h"
+#include "nodes/services/health/condition.h"
 
 #define TICK_US          1000000
 #define REPORT_BYTES_MAX (32U << 10U)

@@ -2,7 +2,7 @@
  * with a line for each reason:
  *
  *   no majority of the log's nodes is reachable, so nothing can be stored
- *   it is no working member of the cluster (nodes/runtime/condition.h)
+ *   it is no working member of the cluster (nodes/services/health/condition.h)
  *   it is a drained front node, which can be removed at any moment
  *   it is stopping, or has just started and is not yet a member of the open journals
  *   a replica of its log has failed

@@ -2,7 +2,7 @@
 
 #include "base/system/kept_ports.h"
 #include "net/http/retire.h"
-#include "nodes/runtime/condition.h"
+#include "nodes/services/health/condition.h"
 #include "views/accounts/private.h"
 #include "views/stop/stop.h"
 

@@ -80,7 +80,7 @@ struct endpoint_call {
 };
 
 struct api_request;
-/* Before the first step, the node waits for the changes that other nodes have acknowledged: in all
+/* Before the handler, the node waits for the changes that other nodes have acknowledged: in all
  * of `private`, or under NAME in another topic. */
 enum endpoint_catch_up { NO_CATCH_UP, WITH_PRIVATE, WITH_ACCOUNTS, WITH_LIFECYCLE, WITH_LEDGER };
 
@@ -90,7 +90,7 @@ struct endpoint {
     enum api_right right;
     enum endpoint_place place;
     enum endpoint_caching caching;
-    /* The first step of a request to the role `api`, which checks the right
+    /* The handler of a request to the role `api`, which has checked the right
      * (nodes/api/request.h). */
     void (*run)(struct api_request *req);
     const struct field *takes;
@@ -137,9 +137,6 @@ struct endpoint_runner {
     bool (*admit)(void *role, const struct endpoint *endpoint, struct http_exchange *ex);
     void (*run)(const struct endpoint_call *call);
 };
-/* Adds the routes. Free *ret_routes, also after a failure, once the servers are drained. */
-int endpoints_add(const struct node *node, const struct endpoint *const *tables, void *role,
-                  const struct endpoint_runner *runner, void **ret_routes, struct error *err);
 /* True when NAME is a channel, outside /api/admin/. While that is suspended, such a row for anyone
  * answers 404. */
 bool endpoint_is_of_channel(const struct endpoint *endpoint);
@@ -152,7 +149,7 @@ bool openapi_print(const struct role *const *roles);
 
 bool endpoint_takes_file(const struct endpoint *endpoint);
 bool endpoint_takes_json(const struct endpoint *endpoint);
-/* For rows without steps: the failure of the first invalid parameter, which the caller frees.
+/* For rows with `serve`: the failure of the first invalid parameter, which the caller frees.
  * False: there is none. */
 bool endpoint_query_fails(const struct endpoint_call *call, json_t **ret_failure);
 /* An integer of a query that has passed that check. */

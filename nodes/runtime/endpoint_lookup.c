@@ -5,7 +5,7 @@
 
 #include "net/http/preflight.h"
 #include "net/join_wire.h"
-#include "nodes/site/audience/ticket.h"
+#include "nodes/runtime/url_parts.h"
 #include "nodes/upstream/cache/key.h"
 
 /* The first match counts. `caching` is for the paths that have no row. */
@@ -85,12 +85,16 @@ bool endpoint_is_among_pages(const char *path)
     return folder_of(path)->caching == CACHED_PAGE;
 }
 
+bool endpoint_is_public(const struct endpoint *e)
+{
+    return e->right == API_ANYONE && strcmp(e->method, "GET") == 0;
+}
+
 /* A page whose node fails asks another one. Browsers add no cookie to such requests. */
 bool endpoint_is_open(const struct endpoint *e)
 {
     bool has_route = e->run != NULL || e->serve != NULL;
-    bool is_public = e->right == API_ANYONE && strcmp(e->method, "GET") == 0;
-    return has_route && (is_public || strncmp(e->path, "/api/", strlen("/api/")) == 0);
+    return has_route && (endpoint_is_public(e) || strncmp(e->path, "/api/", strlen("/api/")) == 0);
 }
 
 bool endpoint_allows(const struct node *node, const char *method, const char *path,

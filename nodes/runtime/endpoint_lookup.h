@@ -30,4 +30,8 @@ bool endpoint_is_for_admitted(struct http_exchange *ex);
 bool endpoint_cache_key(const struct node *node, struct http_exchange *ex,
                         struct cache_key *ret_key);
 
+/* A GET for anyone. Only such a row may let caches share an answer, by stating how
+ * (net/http/caching.h). All answers of other rows are private, whatever their handlers say. */
+bool endpoint_is_public(const struct endpoint *endpoint);
+
 #endif

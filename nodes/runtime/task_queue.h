@@ -19,8 +19,8 @@
 #include "base/fiber/fiber.h"
 #include "base/limits/shares.h"
 #include "base/map.h"
+#include "nodes/runtime/channel_owner.h"
 #include "nodes/runtime/role.h"
-#include "nodes/site/channel_owner.h"
 #include "views/lifecycle/task.h"
 #include "views/record.h"
 

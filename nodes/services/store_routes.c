@@ -4,7 +4,7 @@
 
 #include "net/http/in_place.h"
 #include "nodes/homes/homes.h"
-#include "nodes/services/forwarding/serving.h"
+#include "nodes/runtime/serving.h"
 #include "store/held.h"
 #include "store/priority.h"
 

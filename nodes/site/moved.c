@@ -7,7 +7,7 @@
 #include "net/http/parse.h"
 #include "net/http/relayed.h"
 #include "nodes/runtime/endpoint_lookup.h"
-#include "nodes/services/encoders/whip.h"
+#include "nodes/runtime/url_parts.h"
 #include "nodes/upstream/upstream.h"
 
 #define TARGET_SIZE (3 * HTTP_LINE_MAX) /* each byte may need an escape */

@@ -5,7 +5,7 @@
 #include "base/logging.h"
 #include "base/metrics.h"
 #include "media/worker_wire.h"
-#include "nodes/runtime/legacy/recorder.h"
+#include "nodes/services/recorder/legacy.h"
 
 METRIC_STATIC(counter, shed_total, "weir_transcode_shed_parts_total",
               "Parts dropped because too much video waited for the disks or the log.");

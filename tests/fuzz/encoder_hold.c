@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "nodes/services/encoders/hold.h"
+#include "nodes/site/hold.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -23,8 +23,8 @@
 #include "nodes/api/homes.h"
 #include "nodes/api/subject.h"
 #include "nodes/homes/homes.h"
+#include "nodes/runtime/serving.h"
 #include "nodes/runtime/task_queue.h"
-#include "nodes/services/forwarding/serving.h"
 #include "views/text.h"
 
 #define TOPICS       VIEW_PRIVATE /* all before it */

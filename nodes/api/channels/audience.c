@@ -12,7 +12,7 @@
 #include "nodes/api/recordings/budget.h"
 #include "nodes/api/recordings/bulk.h"
 #include "nodes/runtime/json/build.h"
-#include "nodes/site/audience/guard.h"
+#include "nodes/services/admission/guard.h"
 #include "views/accounts/draft.h"
 #include "views/accounts/standing.h"
 #include "views/recording/recording.h"

@@ -17,7 +17,7 @@
 #include "nodes/api/sso/grant.h"
 #include "nodes/api/webhooks/webhooks.h"
 #include "nodes/runtime/json/build.h"
-#include "nodes/site/audience/guard.h"
+#include "nodes/services/admission/guard.h"
 #include "nodes/site/channel_look.h"
 #include "nodes/site/channel_settings.h"
 #include "views/accounts/addresses.h"

@@ -5,8 +5,8 @@
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/moderation/staff.h"
 #include "nodes/runtime/json/build.h"
-#include "nodes/services/encoders/hold.h"
 #include "nodes/services/encoders/refusal.h"
+#include "nodes/site/hold.h"
 #include "views/lifecycle/lifecycle.h"
 
 static void start_store(struct api_request *req, const struct hold *hold)

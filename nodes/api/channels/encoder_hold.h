@@ -1,4 +1,4 @@
-/* Sets, shows and lifts the hold on a channel's encoders (nodes/services/encoders/hold.h). */
+/* Sets, shows and lifts the hold on a channel's encoders (nodes/site/hold.h). */
 #ifndef NODES_API_CHANNELS_ENCODER_HOLD_H
 #define NODES_API_CHANNELS_ENCODER_HOLD_H
 

@@ -6,11 +6,11 @@
 #include "nodes/api/limits.h"
 #include "nodes/api/moderation/staff.h"
 #include "nodes/runtime/json/build.h"
-#include "nodes/services/encoders/hold.h"
 #include "nodes/services/encoders/refusal.h"
 #include "nodes/site/channel_look.h"
 #include "nodes/site/channel_settings.h"
 #include "nodes/site/gate/text.h"
+#include "nodes/site/hold.h"
 #include "nodes/site/stream_settings.h"
 
 /* --- Reading --- */

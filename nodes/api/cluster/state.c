@@ -10,11 +10,11 @@
 #include "net/json/text.h"
 #include "nodes/homes/refusal.h"
 #include "nodes/runtime/calls/calls.h"
-#include "nodes/runtime/condition.h"
-#include "nodes/runtime/disk_forecast.h"
 #include "nodes/runtime/disk_space.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/runtime/json/problems.h"
+#include "nodes/services/health/condition.h"
+#include "nodes/services/health/disk_forecast.h"
 #include "proto/calls/api.pb-c.h"
 
 /* Three missed answers: /readyz uses the same limit. */

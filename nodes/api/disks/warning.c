@@ -5,8 +5,8 @@
 
 #include "nodes/homes/homes.h"
 #include "nodes/runtime/calls/calls.h"
-#include "nodes/runtime/disk_forecast.h"
 #include "nodes/runtime/json/build.h"
+#include "nodes/services/health/disk_forecast.h"
 #include "nodes/services/journal/published.h"
 #include "proto/calls/api.pb-c.h"
 

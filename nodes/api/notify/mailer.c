@@ -11,9 +11,9 @@
 #include "nodes/api/notify/mail_brand.h"
 #include "nodes/api/notify/mail_server.h"
 #include "nodes/runtime/json/build.h"
+#include "nodes/runtime/serving.h"
 #include "nodes/runtime/task_queue.h"
 #include "nodes/services/forwarding/forward.h"
-#include "nodes/services/forwarding/serving.h"
 #include "views/text.h"
 
 enum mail_result { MAIL_SENT, MAIL_REFUSED, MAIL_DEFERRED, MAIL_DROPPED };

@@ -9,7 +9,7 @@
 #include "nodes/api/jobs.h"
 #include "nodes/api/payments/payments.h"
 #include "nodes/homes/homes.h"
-#include "nodes/services/forwarding/serving.h"
+#include "nodes/runtime/serving.h"
 
 #define TASK_CHANNEL "trial"
 #define TEST_ACCOUNT "provider:test"

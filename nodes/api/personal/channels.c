@@ -5,10 +5,10 @@
 #include "nodes/api/personal/choice.h"
 #include "nodes/api/personal/upcoming.h"
 #include "nodes/api/slices.h"
+#include "nodes/runtime/channel_owner.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/site/audience/right.h"
 #include "nodes/site/channel_look.h"
-#include "nodes/site/channel_owner.h"
 #include "views/ties/ties.h"
 
 #define PAGE_MAX      100

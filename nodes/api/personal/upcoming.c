@@ -7,10 +7,10 @@
 #include "net/json/text.h"
 #include "nodes/api/schedule/schedule.h"
 #include "nodes/api/slices.h"
+#include "nodes/runtime/channel_owner.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/site/audience/right.h"
 #include "nodes/site/channel_look.h"
-#include "nodes/site/channel_owner.h"
 #include "nodes/site/schedule/readers.h"
 #include "views/text.h"
 

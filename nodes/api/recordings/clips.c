@@ -8,10 +8,10 @@
 #include "nodes/api/homes.h"
 #include "nodes/api/moderation/staff.h"
 #include "nodes/api/recordings/editing.h"
+#include "nodes/runtime/channel_owner.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/services/journal/published.h"
 #include "nodes/site/budget/storage.h"
-#include "nodes/site/channel_owner.h"
 #include "nodes/site/site_limits.h"
 
 #define DEFAULT_S 30

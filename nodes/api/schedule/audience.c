@@ -4,7 +4,7 @@
 
 #include "nodes/api/field_error.h"
 #include "nodes/runtime/endpoint_lookup.h"
-#include "nodes/site/audience/guard.h"
+#include "nodes/services/admission/guard.h"
 
 const char *const event_visibility_names[EVENT_VISIBILITIES] = {
     [EVENT_FOR_LIVE] = "live", [EVENT_FOR_CHANNEL] = "channel", [EVENT_FOR_EARLIER] = "earlier"};

@@ -6,7 +6,7 @@
 #include "base/logging.h"
 #include "nodes/api/notify/notices.h"
 #include "nodes/api/webhooks/attempt.h"
-#include "nodes/site/channel_owner.h"
+#include "nodes/runtime/channel_owner.h"
 
 _Static_assert(WEBHOOK_HOST_MAX <= NOTICE_NAME_MAX, "a notice names the host");
 

@@ -7,7 +7,7 @@
 
 #include "nodes/api/webhooks/collection.h"
 #include "nodes/homes/homes.h"
-#include "nodes/services/forwarding/serving.h"
+#include "nodes/runtime/serving.h"
 #include "views/lifecycle/lifecycle.h"
 
 #define AT_ONCE   64

@@ -8,8 +8,8 @@
 #include "base/limits/worker_time.h"
 #include "nodes/edge/edge.h"
 #include "nodes/edge/listings/kept.h"
+#include "nodes/runtime/channel_owner.h"
 #include "nodes/services/video/movie.h"
-#include "nodes/site/channel_owner.h"
 
 #define WORKERS     2
 #define WAITERS_MAX 1024

@@ -9,9 +9,9 @@
 #include "nodes/edge/instant/audience_priv.h"
 #include "nodes/edge/instant/door.h"
 #include "nodes/edge/instant/protocol.h"
+#include "nodes/services/admission/watcher.h"
 #include "nodes/services/viewers/steering.h"
 #include "nodes/services/viewers/viewers.h"
-#include "nodes/site/audience/watcher.h"
 
 METRIC_STATIC(gauge, viewers_gauge, "weir_edge_instant_viewers", "Viewers in instant mode.");
 

@@ -2,7 +2,7 @@
 #ifndef NODES_EDGE_INSTANT_DOOR_H
 #define NODES_EDGE_INSTANT_DOOR_H
 
-#include "nodes/site/audience/watcher.h"
+#include "nodes/services/admission/watcher.h"
 
 /* The owner sets the members up to `data`. */
 struct door {

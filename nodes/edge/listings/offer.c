@@ -4,10 +4,10 @@
 #include <sys/param.h>
 
 #include "nodes/edge/listings/json.h"
+#include "nodes/services/admission/guard.h"
 #include "nodes/services/video/broadcast_json.h"
 #include "nodes/services/video/recording_json.h"
 #include "nodes/services/viewers/unconfirmed.h"
-#include "nodes/site/audience/guard.h"
 #include "nodes/site/audience/paywall.h"
 #include "nodes/site/channel_look.h"
 #include "nodes/site/policy/policy.h"

@@ -1,7 +1,7 @@
 #include "nodes/edge/listings/reader.h"
 
+#include "nodes/services/admission/guard.h"
 #include "nodes/services/relays/relays.h"
-#include "nodes/site/audience/guard.h"
 #include "nodes/site/audience/paywall.h"
 
 bool list_reader_open(const struct endpoint_call *call, struct list_reader *ret_reader)

@@ -14,11 +14,11 @@
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/listings/kept.h"
 #include "nodes/edge/listings/profiles.h"
+#include "nodes/runtime/channel_owner.h"
 #include "nodes/services/directory/directory.h"
 #include "nodes/services/forwarding/forward.h"
 #include "nodes/services/journal/published.h"
 #include "nodes/services/viewers/viewers.h"
-#include "nodes/site/channel_owner.h"
 #include "nodes/site/fair_list.h"
 #include "proto/messages.h"
 

@@ -15,7 +15,7 @@
 #include "nodes/runtime/calls/calls.h"
 #include "nodes/runtime/log_allowance.h"
 #include "nodes/runtime/task_queue.h"
-#include "nodes/services/encoders/hold.h"
+#include "nodes/site/hold.h"
 #include "proto/calls/api.pb-c.h"
 
 METRIC_STATIC(gauge, sources_gauge, "weir_pull_sources",

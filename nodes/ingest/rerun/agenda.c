@@ -6,8 +6,8 @@
 #include <sys/param.h>
 
 #include "nodes/ingest/rerun/reruns_priv.h"
-#include "nodes/services/encoders/hold.h"
 #include "nodes/services/encoders/refusal.h"
+#include "nodes/site/hold.h"
 
 #define SLICE_RECORDS 16
 #define RETRY_US      1000000

@@ -13,7 +13,7 @@
 #include "nodes/ingest/restream/converter.h"
 #include "nodes/ingest/restream/filler.h"
 #include "nodes/ingest/restream/sender.h"
-#include "nodes/site/channel_owner.h"
+#include "nodes/runtime/channel_owner.h"
 #include "nodes/site/private_test.h"
 #include "nodes/site/stream_settings.h"
 #include "views/accounts/restored.h"

@@ -14,7 +14,7 @@
 #include "base/system/damage_count.h"
 #include "base/text/strbuf.h"
 #include "nodes/maintenance/copies/copies_priv.h"
-#include "nodes/runtime/condition.h"
+#include "nodes/services/health/condition.h"
 #include "nodes/services/video/reading.h"
 #include "store/bucket.h"
 #include "views/accounts/restored.h"

@@ -6,7 +6,7 @@
 #include "base/address.h"
 #include "net/json/text.h"
 #include "nodes/maintenance/copies/copies_priv.h"
-#include "nodes/runtime/condition.h"
+#include "nodes/services/health/condition.h"
 
 #define FOLLOW_US 2000000
 

@@ -17,7 +17,7 @@
 #include "base/logging.h"
 #include "nodes/maintenance/recordings/recordings_priv.h"
 #include "nodes/runtime/calls/calls.h"
-#include "nodes/services/forwarding/serving.h"
+#include "nodes/runtime/serving.h"
 #include "nodes/site/site_limits.h"
 #include "proto/messages.h"
 #include "views/origin/origin.h"

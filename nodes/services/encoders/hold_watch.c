@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "nodes/services/encoders/hold.h"
+#include "nodes/site/hold.h"
 
 #define FIRST_CHECK_US (HOLD_MS_MIN * 1000) /* the hold is stored after its broadcast's end */
 #define CHECK_US       5000000

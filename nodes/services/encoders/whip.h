@@ -3,8 +3,8 @@
 #define NODES_SERVICES_ENCODERS_WHIP_H
 
 #include "nodes/runtime/role.h"
+#include "nodes/runtime/url_parts.h"
 
-#define WHIP_PATH        "/whip"
 #define WHIP_REPORT_PATH "/internal/whip" /* nodes/ingest/udp/whip_report.h */
 #define WHIP_SECRET_SIZE 33               /* of a session, with its NUL */
 #define WHIP_NODES_MAX   4

@@ -90,7 +90,7 @@ struct lane {
 
 enum outcome { OUTCOME_OPEN, OUTCOME_COMPLETE, OUTCOME_RESEND, OUTCOME_REFUSED };
 
-/* Replaces the rules for records with steps (nodes/runtime/legacy/recorder.h). Viewers then wait
+/* Replaces the rules for records with steps (nodes/services/recorder/legacy.h). Viewers then wait
  * for the log, so each part is stored at once, and none is given up. */
 struct stepless_rules {
     /* Of an answered start or part whose predecessors are complete. */

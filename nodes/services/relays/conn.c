@@ -6,7 +6,7 @@
 
 #include "base/logging.h"
 #include "base/text/url.h"
-#include "nodes/runtime/condition.h"
+#include "nodes/services/health/condition.h"
 #include "nodes/services/relays/priv.h"
 #include "nodes/services/viewers/reports.h"
 #include "nodes/upstream/settings.h"

@@ -11,10 +11,10 @@
 #define NODES_SITE_AUDIENCE_TICKET_H
 
 #include "config/config.h"
+#include "nodes/runtime/url_parts.h"
 #include "views/name.h"
 
-#define WATCH_TICKET_SIZE      112 /* more than the longest text with its NUL */
-#define WATCH_TICKET_PARAMETER "ticket"
+#define WATCH_TICKET_SIZE 112 /* more than the longest text with its NUL */
 
 /* The numbers are in tickets. */
 enum watch_ticket_kind {

@@ -5,9 +5,9 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "nodes/services/encoders/hold.h"
 #include "nodes/site/audience/origins.h"
 #include "nodes/site/audience/right.h"
+#include "nodes/site/hold.h"
 #include "views/recording/recording.h"
 
 #define CLOCK_CHANGE_MS INT64_C(7200000) /* a week can be so much longer */

@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "nodes/program/ready.h"
-#include "nodes/runtime/condition.h"
+#include "nodes/services/health/condition.h"
 
 static void ready_reasons__lists_every_reason(void **state)
 {

@@ -10,6 +10,7 @@
 
 #include "nodes/api/openapi/shape.h"
 #include "nodes/runtime/endpoint_lookup.h"
+#include "nodes/services/dispatch.h"
 
 static const struct node node = {.described = (const struct role *const[]){&role_api, NULL}};
 

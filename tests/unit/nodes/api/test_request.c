@@ -14,6 +14,7 @@
 #include "nodes/api/slices.h"
 #include "nodes/homes/homes.h"
 #include "nodes/runtime/calls/calls.h"
+#include "nodes/services/dispatch.h"
 #include "proto/calls/api.pb-c.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/lifecycle/lifecycle.h"

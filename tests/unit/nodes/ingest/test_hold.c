@@ -8,8 +8,8 @@
 
 #include <cmocka.h>
 
-#include "nodes/services/encoders/hold.h"
 #include "nodes/services/encoders/hold_watch.h"
+#include "nodes/site/hold.h"
 #include "views/accounts/private.h"
 #include "views/accounts/private_complete.h"
 #include "virtual_env.h"

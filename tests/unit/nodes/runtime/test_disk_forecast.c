@@ -6,8 +6,8 @@
 
 #include <cmocka.h>
 
-#include "nodes/runtime/disk_forecast.h"
 #include "nodes/runtime/disk_space.h"
+#include "nodes/services/health/disk_forecast.h"
 
 static void check(uint64_t free_mib, enum disk_level level, int64_t full_in_s)
 {

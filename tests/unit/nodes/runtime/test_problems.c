@@ -8,8 +8,8 @@
 #include <cmocka.h>
 
 #include "base/text/strbuf.h"
-#include "nodes/runtime/condition.h"
 #include "nodes/runtime/json/problems.h"
+#include "nodes/services/health/condition.h"
 
 enum { HEALTHY, RECOVERING, SLOW }; /* the values of weir_broker_disk_grade */
 

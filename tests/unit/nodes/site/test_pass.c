@@ -9,7 +9,7 @@
 
 #include "base/env_ops.h"
 #include "nodes/runtime/cookie.h"
-#include "nodes/site/audience/watcher.h"
+#include "nodes/services/admission/watcher.h"
 #include "nodes/site/secrets/pass.h"
 
 static void pass__is_read_only_by_its_cluster_and_in_time(void **state)

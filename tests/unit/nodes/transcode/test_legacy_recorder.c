@@ -1,6 +1,6 @@
 /* Recording without a journal, with a simulated store and log. */
 #include "fake_storage.h"
-#include "nodes/runtime/legacy/recorder.h"
+#include "nodes/services/recorder/legacy.h"
 #include "virtual_env.h"
 
 #define SECOND_US UINT64_C(1000000)

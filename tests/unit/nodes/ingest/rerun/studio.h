@@ -5,7 +5,7 @@
 
 #include "../../../views/lifecycle/lifecycle_feed.h"
 #include "nodes/ingest/rerun/playout.h"
-#include "nodes/services/encoders/hold.h"
+#include "nodes/site/hold.h"
 #include "views/accounts/audience.h"
 #include "virtual_env.h"
 

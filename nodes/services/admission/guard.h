@@ -1,6 +1,6 @@
 /* Applies the check of right.h to HTTP requests. Loop thread. */
-#ifndef NODES_SITE_AUDIENCE_GUARD_H
-#define NODES_SITE_AUDIENCE_GUARD_H
+#ifndef NODES_SERVICES_ADMISSION_GUARD_H
+#define NODES_SERVICES_ADMISSION_GUARD_H
 
 #include "nodes/site/audience/right.h"
 

@@ -1,4 +1,4 @@
-#include "nodes/runtime/condition.h"
+#include "nodes/services/health/condition.h"
 
 #include "base/system/damage_count.h"
 #include "base/system/lost_records.h"

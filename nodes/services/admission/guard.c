@@ -1,4 +1,4 @@
-#include "nodes/site/audience/guard.h"
+#include "nodes/services/admission/guard.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* The check of right.h for connections that stay open: instant mode and the chat. It works at
  * homes, at other nodes and at relays. Callers repeat it every WATCHER_CHECK_MS. Loop thread. */
-#ifndef NODES_SITE_AUDIENCE_WATCHER_H
-#define NODES_SITE_AUDIENCE_WATCHER_H
+#ifndef NODES_SERVICES_ADMISSION_WATCHER_H
+#define NODES_SERVICES_ADMISSION_WATCHER_H
 
 #include "nodes/site/audience/right.h"
 #include "nodes/upstream/ticket.h"

@@ -1,4 +1,4 @@
-#include "nodes/services/encoders/hold.h"
+#include "nodes/site/hold.h"
 
 #include <inttypes.h>
 #include <stdio.h>

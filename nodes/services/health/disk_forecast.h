@@ -1,6 +1,6 @@
 /* For how long this node's disk can still record video. Front loop. */
-#ifndef NODES_RUNTIME_DISK_FORECAST_H
-#define NODES_RUNTIME_DISK_FORECAST_H
+#ifndef NODES_SERVICES_HEALTH_DISK_FORECAST_H
+#define NODES_SERVICES_HEALTH_DISK_FORECAST_H
 
 #include "config/config.h"
 

@@ -1,7 +1,7 @@
-#include "nodes/runtime/disk_forecast.h"
+#include "nodes/services/health/disk_forecast.h"
 
-#include "nodes/runtime/condition.h"
 #include "nodes/runtime/disk_space.h"
+#include "nodes/services/health/condition.h"
 
 static struct disk_forecast by_rate = {DISK_LEVEL_ENOUGH, -1};
 

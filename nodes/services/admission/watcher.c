@@ -1,4 +1,4 @@
-#include "nodes/site/audience/watcher.h"
+#include "nodes/services/admission/watcher.h"
 
 #include <assert.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* What is wrong with this node, for /readyz and for the administration page. The parts of a node
  * publish it as gauges, since the log runs on threads of its own. Front loop. */
-#ifndef NODES_RUNTIME_CONDITION_H
-#define NODES_RUNTIME_CONDITION_H
+#ifndef NODES_SERVICES_HEALTH_CONDITION_H
+#define NODES_SERVICES_HEALTH_CONDITION_H
 
 #include "base/metrics.h"
 #include "nodes/homes/problems.h"

@@ -1,8 +1,8 @@
 /* Recording before the finalization of 0.5. There is no journal, so viewers wait for the log. Each
  * part is stored at once, and its record has no step. The log allows no gap in a worker's parts, so
  * a stream whose backlog is too large must shed all further ones. Front loop. */
-#ifndef NODES_RUNTIME_LEGACY_RECORDER_H
-#define NODES_RUNTIME_LEGACY_RECORDER_H
+#ifndef NODES_SERVICES_RECORDER_LEGACY_H
+#define NODES_SERVICES_RECORDER_LEGACY_H
 
 #include "nodes/services/recorder/recorder.h"
 

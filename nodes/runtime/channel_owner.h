@@ -1,6 +1,6 @@
 /* The account that a channel's slots and worker time count for. Loop thread. */
-#ifndef NODES_SITE_CHANNEL_OWNER_H
-#define NODES_SITE_CHANNEL_OWNER_H
+#ifndef NODES_RUNTIME_CHANNEL_OWNER_H
+#define NODES_RUNTIME_CHANNEL_OWNER_H
 
 #include "nodes/runtime/role.h"
 #include "views/accounts/accounts.h"

@@ -1,4 +1,4 @@
-#include "nodes/site/channel_owner.h"
+#include "nodes/runtime/channel_owner.h"
 
 #include <assert.h>
 #include <string.h>

@@ -3,7 +3,7 @@
 
 #include "nodes/homes/homes.h"
 #include "nodes/runtime/role.h"
-#include "nodes/services/forwarding/serving.h"
+#include "nodes/runtime/serving.h"
 
 /* The first partition of the homes that this node serves and that covers the topic's partition. */
 static bool find_served(const struct node *node, enum view_topic topic, uint32_t partition,

@@ -1,4 +1,4 @@
-#include "nodes/runtime/legacy/recorder.h"
+#include "nodes/services/recorder/legacy.h"
 
 #include "nodes/services/recorder/priv.h"
 

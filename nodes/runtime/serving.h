@@ -1,6 +1,6 @@
 /* Which partition a piece of work belongs to. role.h has what this node serves. Front loop. */
-#ifndef NODES_SERVICES_FORWARDING_SERVING_H
-#define NODES_SERVICES_FORWARDING_SERVING_H
+#ifndef NODES_RUNTIME_SERVING_H
+#define NODES_RUNTIME_SERVING_H
 
 #include "nodes/runtime/role.h"
 

@@ -13,8 +13,8 @@
  *
  * The first number is the version; a value with another one is ignored. The log's records have the
  * checksum. Loop thread. */
-#ifndef NODES_SERVICES_ENCODERS_HOLD_H
-#define NODES_SERVICES_ENCODERS_HOLD_H
+#ifndef NODES_SITE_HOLD_H
+#define NODES_SITE_HOLD_H
 
 #include "nodes/site/channel_settings.h"
 #include "views/accounts/accounts.h"
