@@ -2,7 +2,7 @@ weir_layer(jepsen/history SOURCES history/history.c history/edn.c history/memory
 
 # The checker does not link any server code.
 weir_layer(jepsen/check SOURCES check/report.c check/table.c check/windows.c check/kafka.c check/transactions.c check/linear.c check/bank.c
-  check/losses.c check/frames.c
+  check/losses.c check/frames.c check/kafka_ops.c check/sightings.c
   check/ledger.c check/set.c check/chat.c check/lifecycle.c check/archive.c check/endings.c check/probes.c check/removals.c check/stalls.c check/stats.c check/plot.c DEPS jepsen/history LIBS m)
 add_executable(weir-check check/main.c)
 target_link_libraries(weir-check PRIVATE weir_flags weir_jepsen_check weir_jepsen_history)

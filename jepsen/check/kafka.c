@@ -32,36 +32,6 @@
 #include "jepsen/check/kafka_priv.h"
 #include "jepsen/history/memory.h"
 
-/* --- Micro-operations --- */
-
-void kafka_each_polled(struct kafka *k, const struct op *op, pair_fn fn)
-{
-    for (const struct edn *mop = op->value != NULL ? op->value->first : NULL; mop != NULL;
-         mop = mop->next) {
-        const struct edn *polled = edn_is(edn_at(mop, 0), "poll") ? edn_at(mop, 1) : NULL;
-        for (const struct edn *key = edn_first_key(polled); key != NULL; key = edn_next_key(key)) {
-            for (const struct edn *pair = key->next->first; pair != NULL; pair = pair->next) {
-                fn(k, op, edn_int(key, -1), edn_int(edn_at(pair, 0), -1),
-                   edn_int(edn_at(pair, 1), -1));
-            }
-        }
-    }
-}
-
-void kafka_each_sent(struct kafka *k, const struct op *op, pair_fn fn)
-{
-    for (const struct edn *mop = op->value != NULL ? op->value->first : NULL; mop != NULL;
-         mop = mop->next) {
-        if (!edn_is(edn_at(mop, 0), "send")) {
-            continue;
-        }
-        const struct edn *what = edn_at(mop, 2);
-        bool told = what != NULL && edn_is_seq(what);
-        fn(k, op, edn_int(edn_at(mop, 1), -1), told ? edn_int(edn_at(what, 0), -1) : -1,
-           edn_int(told ? edn_at(what, 1) : what, -1));
-    }
-}
-
 /* --- First pass: sends, and values by offset --- */
 
 static void take_invoked(struct kafka *k, const struct op *op, int64_t key, int64_t offset,
@@ -149,29 +119,17 @@ static void take_polled(struct kafka *k, const struct op *op, int64_t key, int64
     }
 }
 
-/* The operation's type counts, not the :f: transactions have sends and polls. */
-static bool is_data(const struct op *op)
-{
-    return op->process != HISTORY_NEMESIS &&
-           (edn_is(op->f, "send") || edn_is(op->f, "poll") || edn_is(op->f, "txn"));
-}
-
-bool kafka_is_result(const struct op *op)
-{
-    return is_data(op) && op->type != HISTORY_INVOKE;
-}
-
 static void learn(struct kafka *k)
 {
     for (size_t i = 0; i < k->ops->n; i++) {
         const struct op *op = &k->ops->at[i];
-        if (is_data(op) && op->type == HISTORY_INVOKE) {
+        if (kafka_is_data(op) && op->type == HISTORY_INVOKE) {
             kafka_each_sent(k, op, take_invoked);
         }
     }
     for (size_t i = 0; i < k->ops->n; i++) {
         const struct op *op = &k->ops->at[i];
-        if (is_data(op) && op->type == HISTORY_OK) {
+        if (kafka_is_data(op) && op->type == HISTORY_OK) {
             kafka_each_sent(k, op, take_acknowledged);
         }
         if (kafka_is_result(op)) {
@@ -267,9 +225,9 @@ static void judge_send_order(struct kafka *k)
 {
     for (size_t i = 0; i < k->ops->n; i++) {
         const struct op *op = &k->ops->at[i];
-        if (is_data(op) && op->type == HISTORY_INVOKE) {
+        if (kafka_is_data(op) && op->type == HISTORY_INVOKE) {
             kafka_each_sent(k, op, judge_send_begin);
-        } else if (is_data(op) && op->type == HISTORY_OK) {
+        } else if (kafka_is_data(op) && op->type == HISTORY_OK) {
             kafka_each_sent(k, op, take_send_end);
         }
     }
@@ -277,44 +235,16 @@ static void judge_send_order(struct kafka *k)
 
 /* --- Second pass: the polls of each process, in version order --- */
 
-static int compare_known(const void *a, const void *b)
-{
-    const struct known *x = a, *y = b;
-    if (x->key != y->key) {
-        return x->key < y->key ? -1 : 1;
-    }
-    return x->offset < y->offset ? -1 : x->offset > y->offset;
-}
-
 static void rank_all(struct kafka *k)
 {
     int64_t rank = 0;
     if (k->n_known > 0) {
-        qsort(k->known, k->n_known, sizeof(*k->known), compare_known);
+        qsort(k->known, k->n_known, sizeof(*k->known), kafka_compare_known);
     }
     for (size_t i = 0; i < k->n_known; i++) {
         rank = i > 0 && k->known[i].key == k->known[i - 1].key ? rank + 1 : 0;
         *table_put(&k->rank, k->known[i].key, k->known[i].offset, 0) = rank;
     }
-}
-
-int kafka_group_number(struct kafka *k, const struct op *op)
-{
-    const struct edn *name = edn_get(op->map, "group");
-    if (name == NULL) {
-        return -1;
-    }
-    for (unsigned i = 0; i < k->n_groups; i++) {
-        if (edn_equal(k->groups[i], name)) {
-            return (int)i;
-        }
-    }
-    if (k->n_groups == GROUPS_MAX) {
-        k->report->unknown = "too many groups for this checker";
-        return -1;
-    }
-    k->groups[k->n_groups] = name;
-    return (int)k->n_groups++;
 }
 
 /* Forgets the process's positions; in a group every partition may move. */
@@ -391,21 +321,6 @@ static void take_rebalance(struct kafka *k, const struct op *op)
     for (const struct edn *event = edn_at(log, 0); event != NULL; event = event->next) {
         forget_keys(k, op, edn_get(event, "keys"));
     }
-}
-
-size_t kafka_first_known(const struct kafka *k, int64_t key, int64_t offset)
-{
-    size_t low = 0, high = k->n_known;
-    struct known wanted = {.key = key, .offset = offset};
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (compare_known(&k->known[middle], &wanted) < 0) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
 }
 
 static void judge_commit(struct kafka *k, const struct op *op)

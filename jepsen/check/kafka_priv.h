@@ -1,4 +1,4 @@
-/* Shared by kafka.c and transactions.c. */
+/* Shared by kafka.c, kafka_ops.c and transactions.c. */
 #ifndef JEPSEN_CHECK_KAFKA_PRIV_H
 #define JEPSEN_CHECK_KAFKA_PRIV_H
 
@@ -52,10 +52,14 @@ typedef void (*pair_fn)(struct kafka *k, const struct op *op, int64_t key, int64
 void kafka_each_polled(struct kafka *k, const struct op *op, pair_fn fn);
 /* Every send in it; the offset is -1 if it was not reported. */
 void kafka_each_sent(struct kafka *k, const struct op *op, pair_fn fn);
+/* It sends or polls. */
+bool kafka_is_data(const struct op *op);
 /* It completes sends or polls, with any outcome. */
 bool kafka_is_result(const struct op *op);
 /* Of its :group; negative: it has none. */
 int kafka_group_number(struct kafka *k, const struct op *op);
+/* Of two struct known, for qsort. */
+int kafka_compare_known(const void *a, const void *b);
 /* The first place in k->known that is not below this offset. */
 size_t kafka_first_known(const struct kafka *k, int64_t key, int64_t offset);
 

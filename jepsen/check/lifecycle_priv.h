@@ -55,7 +55,7 @@ static inline int64_t lifecycle_number(int64_t msn, int64_t part)
     return (int64_t)((uint64_t)msn << PART_BITS | (uint64_t)part);
 }
 
-/* FNV-1a of the printed value: turns names into numbers. */
+/* sightings.c. FNV-1a of the printed value: turns names into numbers. */
 int64_t lifecycle_name(const struct edn *e, int64_t h);
 int64_t lifecycle_field(const struct op *op, const char *name);
 int64_t lifecycle_stream(const struct op *op); /* channel, rendition, broadcast */

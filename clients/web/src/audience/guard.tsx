@@ -9,9 +9,9 @@ import { sleep } from '../net/nodes';
 import { followShown } from '../net/site_server';
 import { holdTicket, liveRefusal, refusal, siteRefusal, ticketOf, tickets } from '../net/tickets';
 import type { Refusal, Subject } from '../net/tickets';
+import { OF_PLAYER, pastOf } from './past';
 
 const CHECK_MS = 3000;
-const OF_PLAYER = new Set(['embed', 'admit-player']);
 /** These have nothing to show without the right to the live broadcast. */
 const OF_LIVE = new Set([...OF_PLAYER, 'dock', 'moderate']);
 // The alerts are left out: a refusal would appear in the broadcast.
@@ -34,13 +34,6 @@ export function LiveRefused({ why, level = 2 }: { why: Refusal; level?: 1 | 2 })
 export function liveRefusalOf(channel: string): Refusal | undefined {
   const why = liveRefusal.value;
   return why?.channel === channel.toLowerCase() ? why : undefined;
-}
-
-/** The recording or the clip that a screen plays. Without a member: neither. */
-export function pastOf({ screen, id }: Place): Subject {
-  if (screen === 'clip') return { clip: id };
-  if (OF_PLAYER.has(screen) && id.startsWith('clip-')) return { clip: id.slice('clip-'.length) };
-  return screen === 'broadcast' || (OF_PLAYER.has(screen) && id !== '') ? { broadcast: id } : {};
 }
 
 /** Also in a hidden tab, which plays on. */

@@ -16,7 +16,7 @@ import { needsTierText } from '../tiers/names';
 import { loadOffer } from '../tiers/offer';
 import { Paywall } from '../tiers/paywall';
 import { logInForFrame } from './frame_login';
-import { pastOf } from './guard';
+import { pastOf } from './past';
 
 const AGAIN_MS = 5000;
 

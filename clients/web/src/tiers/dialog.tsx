@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import { day, money } from '../app/format';
 import { useLoaded } from '../app/hooks';
 import { placeOf } from '../app/router';
-import { pastOf } from '../audience/guard';
+import { pastOf } from '../audience/past';
 import type { ChannelOffer, Subscription } from '../net/api';
 import { channelLabel } from '../parts/channel_identity';
 import { Dialog } from '../parts/dialog';

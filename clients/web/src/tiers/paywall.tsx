@@ -5,7 +5,7 @@ import { clock, hue } from '../app/format';
 import { useLoaded } from '../app/hooks';
 import type { Place } from '../app/router';
 import { me } from '../app/session';
-import { pastOf } from '../audience/guard';
+import { pastOf } from '../audience/past';
 import { obtainTicket } from '../net/access';
 import type { ChannelOffer, Subscription } from '../net/api';
 import { forgetRefusals, type Refusal, type Subject } from '../net/tickets';

@@ -7,7 +7,7 @@ import { ask, type Delivery, type DeliveryList } from '../net/api';
 import { Icon } from '../parts/icon';
 import { explain } from '../parts/problem';
 import { t } from '../text';
-import type { HookPath } from './tab';
+import type { HookPath } from './paths';
 
 export const REFRESH_MS = 5000;
 const SIGNS = {

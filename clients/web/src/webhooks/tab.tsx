@@ -1,8 +1,6 @@
 // Loads the code of the webhooks' tab when it is opened.
 import { later } from '../parts/later';
-
-export type HooksPath = '/api/admin/webhooks' | `/api/channels/${string}/webhooks`;
-export type HookPath = `${HooksPath}/${string}`;
+import type { HooksPath } from './paths';
 
 const Webhooks = later(async () => (await import('./webhooks')).Webhooks);
 

@@ -11,7 +11,7 @@ import { explain, Problem } from '../parts/problem';
 import { t } from '../text';
 import { Deliveries, eventName, REFRESH_MS } from './deliveries';
 import { Disabled } from './disabled';
-import type { HookPath, HooksPath } from './tab';
+import type { HookPath, HooksPath } from './paths';
 
 const FORMATS = { json: 'JSON (Standard Webhooks)', discord: 'Discord', slack: 'Slack' };
 
