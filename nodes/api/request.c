@@ -233,6 +233,9 @@ bool api_await_interruptibly(struct api_request *req, const char *what,
     if (fiber_await_interruptibly(what, interrupt, data)) {
         req->resumed_ns = env_now_ns(req->node->env);
     }
+    if (req->task != NULL && fiber_is_cancelled()) {
+        (void)api_take_exchange(req); /* another node may run the task by now */
+    }
     return !req->answered;
 }
 

@@ -13,7 +13,10 @@
 #include "base/env_uv.h"
 #include "base/fiber/context.h"
 #include "base/fiber/fiber.h"
+#include "base/fiber/routine.h"
 #include "base/fiber/sanitizers.h"
+#include "base/fiber/signal.h"
+#include "base/state/transitions.h"
 
 #define HOUR_US 3600000000
 
@@ -110,23 +113,27 @@ static void sleep_long(void *data)
     s->has_returned = true;
 }
 
-static int sleep_until(void (*disturb)(struct fiber *fiber))
+static void sleep__ends_in_a_later_turn_when_woken(void **state)
 {
     struct sleeper s = {0};
+    (void)state;
     assert_int_equal(fiber_start(env, sleep_long, &s), 0);
-    disturb(s.fiber);
+    fiber_wake(s.fiber);
     assert_false(s.has_returned);
     while (!s.has_returned) {
         (void)uv_run(&loop, UV_RUN_ONCE);
     }
-    return s.rc;
+    assert_int_equal(s.rc, 0);
 }
 
-static void sleep__ends_early_when_woken_or_cancelled(void **state)
+static void sleep__ends_at_once_when_cancelled(void **state)
 {
+    struct sleeper s = {0};
     (void)state;
-    assert_int_equal(sleep_until(fiber_wake), 0);
-    assert_int_equal(sleep_until(fiber_cancel), WEIR_ECLOSED);
+    assert_int_equal(fiber_start(env, sleep_long, &s), 0);
+    fiber_cancel(s.fiber);
+    assert_true(s.has_returned);
+    assert_int_equal(s.rc, WEIR_ECLOSED);
 }
 
 static void give_up(void *fiber)
@@ -175,6 +182,114 @@ static void start__is_refused_at_the_limit(void **state)
     for (unsigned i = 0; i < FIBERS_MAX; i++) {
         fiber_end_operation(fibers[i]);
     }
+}
+
+/* --- Signals and routines --- */
+
+static void note_signals(void *signal)
+{
+    while (fiber_signal_await(signal, "signal") == 0) {
+        note('s');
+    }
+    note('r');
+}
+
+static void signal__is_kept_until_it_is_awaited(void **state)
+{
+    struct fiber_signal signal = {0};
+    (void)state;
+    fiber_signal_raise(&signal);
+    fiber_signal_raise(&signal);
+    assert_int_equal(fiber_start(env, note_signals, &signal), 0);
+    assert_string_equal(trace, "s");
+    fiber_signal_raise(&signal);
+    fiber_cancel(signal.waiter);
+    fiber_signal_raise(&signal);
+    assert_string_equal(trace, "ssr");
+}
+
+static void run_one_operation(void *data)
+{
+    struct fiber *self = NULL;
+    (void)data;
+    note('a');
+    await_one(&self);
+    note('b');
+}
+
+static void note_closed(void *data)
+{
+    (void)data;
+    note('c');
+}
+
+static int count_routine(void *n, const struct routine *routine)
+{
+    assert_string_equal(routine->name, "test");
+    ++*(unsigned *)n;
+    return 0;
+}
+
+static unsigned count_routines(void)
+{
+    unsigned n = 0;
+    assert_int_equal(routines_each(env, count_routine, &n), 0);
+    return n;
+}
+
+static void begin_run(struct routine *routine)
+{
+    assert_int_equal(routine_init(env, routine, "test", run_one_operation, NULL), 0);
+    routine_start(routine, 0);
+    while (routine->fiber == NULL) {
+        (void)uv_run(&loop, UV_RUN_ONCE);
+    }
+    assert_int_equal(count_routines(), 1);
+}
+
+static void routine__started_during_a_run_runs_once_more(void **state)
+{
+    struct routine routine;
+    (void)state;
+    begin_run(&routine);
+    for (unsigned i = 0; i < 2; i++) {
+        routine_start(&routine, 0);
+        while (!routine.is_due_again) {
+            (void)uv_run(&loop, UV_RUN_ONCE);
+        }
+    }
+    fiber_end_operation(routine.fiber);
+    while (routine.fiber == NULL) {
+        (void)uv_run(&loop, UV_RUN_ONCE);
+    }
+    fiber_end_operation(routine.fiber);
+    assert_false(routine.is_due_again);
+    assert_int_equal(count_routines(), 0);
+    routine_close(&routine, note_closed, NULL);
+    assert_string_equal(trace, "ababc");
+}
+
+static void routine__is_closed_when_its_operation_has_ended(void **state)
+{
+    struct routine routine;
+    (void)state;
+    begin_run(&routine);
+    routine_close(&routine, note_closed, NULL);
+    assert_string_equal(trace, "a");
+    fiber_end_operation(routine.fiber);
+    assert_string_equal(trace, "abc");
+}
+
+static void routine__that_is_closed_before_its_time_does_not_run(void **state)
+{
+    struct routine routine;
+    (void)state;
+    assert_int_equal(routine_init(env, &routine, "test", run_one_operation, NULL), 0);
+    routine_start(&routine, 0);
+    routine_close(&routine, NULL, NULL);
+    routine_start(&routine, 0);
+    (void)uv_run(&loop, UV_RUN_NOWAIT);
+    assert_string_equal(trace, "");
 }
 
 /* --- Guards --- */
@@ -244,13 +359,44 @@ static void loan__is_poisoned_by_a_wait_with_asan(void **state)
     assert_int_equal(dies(use_loan_after_wait), FIBER_HAS_ASAN);
 }
 
+enum door { SHUT, OPEN };
+static const struct state_row doors[] = {[SHUT] = {"shut", STATE(OPEN)}, [OPEN] = {"open", 0}};
+
+static void open_door(void *data)
+{
+    enum door door = SHUT;
+    (void)data;
+    STATE_CHANGE(doors, door, OPEN);
+    assert_int_equal(door, OPEN);
+}
+
+static void shut_door(void *data)
+{
+    enum door door = OPEN;
+    (void)data;
+    STATE_CHANGE(doors, door, SHUT);
+}
+
+static void undeclared_transition__fails_an_assertion(void **state)
+{
+    (void)state;
+    assert_false(dies(open_door));
+    assert_true(dies(shut_door));
+}
+
 int main(void)
 {
 #define T(test) cmocka_unit_test_setup(test, setup)
     const struct CMUnitTest tests[] = {
         T(await__ends_with_the_last_operation),
         T(fiber__resumes_another_one_and_continues),
-        T(sleep__ends_early_when_woken_or_cancelled),
+        T(sleep__ends_in_a_later_turn_when_woken),
+        T(sleep__ends_at_once_when_cancelled),
+        T(signal__is_kept_until_it_is_awaited),
+        T(routine__started_during_a_run_runs_once_more),
+        T(routine__is_closed_when_its_operation_has_ended),
+        T(routine__that_is_closed_before_its_time_does_not_run),
+        T(undeclared_transition__fails_an_assertion),
         T(cancel__interrupts_the_wait_and_refuses_further_ones),
         T(start__is_refused_at_the_limit),
         T(stack__ends_in_a_guard),
