@@ -8,7 +8,7 @@
 
 #include "base/metrics.h"
 #include "nodes/api/site.h"
-#include "nodes/api/webhooks/webhooks.h"
+#include "nodes/api/webhooks/state.h"
 
 #define TIMEOUT_MS 15000
 #define BODY_MAX   16384

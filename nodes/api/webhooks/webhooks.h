@@ -7,15 +7,8 @@
 #define NODES_API_WEBHOOKS_WEBHOOKS_H
 
 #include "nodes/api/request.h"
+#include "nodes/api/webhooks/state.h"
 
-struct webhooks {
-    struct webhook_collector *collector;
-    struct webhook_sender *sender;
-    struct transfer_lane *on_request; /* tests and repeats */
-    struct memo paused_hosts;
-    uint64_t online_until_ms; /* of the steady clock: a public receiver has just responded */
-};
-/* Sets api->webhooks. webhooks_stop follows, also after a failure. */
 extern const struct endpoint api_webhooks[];
 
 /* Stores the deliveries of a report. Call it before the report is stored, so none is lost. False:
