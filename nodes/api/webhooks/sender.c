@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "net/transfer/await.h"
 #include "nodes/api/webhooks/announce.h"
 #include "nodes/api/webhooks/attempt.h"
 #include "nodes/api/webhooks/owner.h"
@@ -31,21 +32,18 @@ struct webhook_sender {
     uint64_t discord_turn_us; /* of the steady clock */
 };
 
-/* The state of a task. */
+/* A run of a task. */
 struct sending {
+    struct task *task;
+    struct webhook_sender *sender;
+    struct views *views;
     char hook_id[WEBHOOK_ID_SIZE];
     char horizon[WEBHOOK_EVENT_ID_SIZE]; /* this node has all pending deliveries up to it */
-    uint32_t n_caught_up;                /* partitions of `private` */
-    uint32_t n_accounts;                 /* the same of `accounts` */
-    struct webhook_backlog backlog;
-    unsigned n_sent, n_erased;
-    const struct webhook_ids *doomed;
-    unsigned n_doomed;
-    struct webhook_delivery delivery;
     struct webhook hook;
-    struct webhook_receiver receiver;
-    struct transfer *transfer;
-    bool is_announcing;
+    struct webhook_backlog backlog;
+    unsigned n_sent; /* of the pending ones, including `delivery` */
+    struct webhook_delivery delivery;
+    struct webhook_response response; /* to its attempt */
 };
 
 static void id_of(const struct task *t, char ret_id[WEBHOOK_ID_SIZE])
@@ -61,44 +59,11 @@ static int hook_of(const struct task *t, struct webhook *ret_hook)
     return rc == WEIR_ENOTFOUND ? webhook_get(t->node->views, WEBHOOK_SITE, id, ret_hook) : rc;
 }
 
-/* --- Sending --- */
+/* --- One delivery --- */
 
-static void send_next(struct task *t);
-
-static void proceed(struct task *t)
+static bool is_overdue(const struct sending *s)
 {
-    const struct sending *s = t->state;
-    t->wait_ms = 0;
-    if (s->delivery.m.state == WEBHOOK_DELIVERED && t->stored.failures > 0) {
-        task_end(t, 0); /* the next failure begins with a short pause again */
-    } else {
-        send_next(t);
-    }
-}
-
-/* The task keeps its claim during a short wait, so no other node sends either. */
-static void on_noted(struct task *t)
-{
-    const struct sending *s = t->state;
-    if (s->delivery.m.state == WEBHOOK_PENDING || t->wait_ms > SLEEP_MAX_MS) {
-        task_end(t, WEIR_EUNAVAILABLE);
-    } else if (t->wait_ms > 0) {
-        task_slice_start(t, t->wait_ms * UINT64_C(1000), proceed);
-    } else {
-        proceed(t);
-    }
-}
-
-static void note(struct task *t)
-{
-    const struct sending *s = t->state;
-    task_write(t, VIEW_PRIVATE, s->delivery.name, &s->delivery.m.base, on_noted);
-}
-
-static bool is_overdue(const struct task *t)
-{
-    const struct sending *s = t->state;
-    int64_t age_ms = env_wall_ms(t->node->env) - webhook_event_time_ms(s->delivery.event_id);
+    int64_t age_ms = env_wall_ms(s->task->node->env) - webhook_event_time_ms(s->delivery.event_id);
     return age_ms > WEBHOOK_GIVE_UP_MS;
 }
 
@@ -109,182 +74,188 @@ static bool begins_outage(const struct sending *s, enum webhook_outcome outcome)
            s->delivery.m.attempts == 1 && s->backlog.pending.total < PENDING_MAX;
 }
 
-/* The health comes first, so that no successor uses a webhook that is gone. */
-static void note_attempt(struct task *t, enum webhook_outcome outcome)
+static int update_health(struct sending *s, enum webhook_outcome outcome)
 {
-    const struct webhook_sender *sender = t->owner;
-    struct sending *s = t->state;
     struct webhook_health health;
     struct webhook_delivery record;
-    int rc = webhook_health_get(t->node->views, s->hook_id, &health);
+    if (webhook_health_get(s->views, s->hook_id, &health) != 0) {
+        return 0; /* the delivery is stored all the same */
+    }
     if (health.stage == WEBHOOK_FAILING && begins_outage(s, outcome)) {
         health.stage = WEBHOOK_WORKING;
     }
-    if (rc != 0 || !webhook_health_count(&health, outcome, &s->delivery)) {
-        note(t);
-        return;
+    if (!webhook_health_count(&health, outcome, &s->delivery)) {
+        return 0;
     }
     if (webhook_is_disabled(&health)) {
         s->delivery.m.state = WEBHOOK_FAILED;
-        t->wait_ms = 0;
-    } else if (outcome == WEBHOOK_ACCEPTED && is_overdue(t) &&
+        s->task->wait_ms = 0;
+    } else if (outcome == WEBHOOK_ACCEPTED && is_overdue(s) &&
                s->n_sent < s->backlog.pending.total) {
         /* The events behind it have waited for the same outage, and must not expire now. */
         health =
             (struct webhook_health){.stage = WEBHOOK_FAILING, .since_ms = s->delivery.m.tried_ms};
     }
-    rc = webhook_health_record(&sender->api->seal, &s->hook, &health, &record);
+    int rc = webhook_health_record(&s->sender->api->seal, &s->hook, &health, &record);
     if (rc == 0) {
-        task_write(t, VIEW_PRIVATE, record.name, &record.m.base, note);
-    } else {
-        task_end(t, rc);
+        rc = task_write(s->task, VIEW_PRIVATE, record.name, &record.m.base);
     }
     webhook_delivery_close(&record);
+    return rc;
 }
 
-static void on_sent(struct transfer *transfer)
+static int await_turn(struct webhook_sender *sender, const struct webhook_receiver *receiver)
 {
-    struct task *t = transfer->data;
-    const struct webhook_sender *sender = t->owner;
-    struct sending *s = t->state;
-    const struct webhook_response r = webhook_attempt_end(sender->api, transfer, &s->delivery);
-    s->transfer = NULL;
-    t->wait_ms = r.wait_ms;
-    note_attempt(t, r.outcome);
-}
-
-static void attempt(struct task *t)
-{
-    const struct webhook_sender *sender = t->owner;
-    struct sending *s = t->state;
-    t->wait_ms = webhook_pause_ms(sender->api, &s->receiver);
-    if (t->wait_ms > 0 || !task_holds_lease(t)) {
-        task_end(t, WEIR_EBUSY);
-        return;
+    if (receiver->service != WEBHOOK_DISCORD) {
+        return 0;
     }
-    struct transfer *transfer =
-        webhook_attempt_begin(sender->api, sender->lane, &s->hook, &s->delivery);
-    if (transfer == NULL) {
-        note_attempt(t, WEBHOOK_UNCLEAR);
-        return;
-    }
-    transfer->data = t;
-    int rc = transfer_start(transfer, on_sent);
-    if (rc != 0) {
-        task_end(t, rc);
-        return;
-    }
-    s->transfer = transfer;
-}
-
-static void attempt_in_turn(struct task *t)
-{
-    struct webhook_sender *sender = t->owner;
-    struct sending *s = t->state;
-    s->receiver = webhook_receiver_of(sender->api, &s->hook);
-    if (s->receiver.service != WEBHOOK_DISCORD) {
-        attempt(t);
-        return;
-    }
-    uint64_t now_us = env_now_ns(t->node->env) / 1000;
+    const uint64_t now_us = env_now_ns(sender->api->node->env) / 1000;
     sender->discord_turn_us = MAX(sender->discord_turn_us + DISCORD_GAP_US, now_us);
-    task_slice_start(t, sender->discord_turn_us - now_us, attempt);
+    return fiber_sleep(sender->discord_turn_us - now_us);
+}
+
+static void take_response(void *data, struct transfer *transfer)
+{
+    struct sending *s = data;
+    s->response = webhook_attempt_end(s->sender->api, transfer, &s->delivery);
+}
+
+/* 0: the delivery has the result, whatever that is. The health is stored before the delivery, so
+ * that no successor uses a webhook that is gone. */
+static int attempt(struct sending *s)
+{
+    struct task *t = s->task;
+    const struct api *api = s->sender->api;
+    const struct webhook_receiver receiver = webhook_receiver_of(api, &s->hook);
+    int rc = await_turn(s->sender, &receiver);
+    if (rc != 0) {
+        return rc;
+    }
+    t->wait_ms = webhook_pause_ms(api, &receiver);
+    if (t->wait_ms > 0 || !task_holds_lease(t)) {
+        return WEIR_EBUSY;
+    }
+    struct transfer *transfer = webhook_attempt_begin(api, s->sender->lane, &s->hook, &s->delivery);
+    if (transfer == NULL) {
+        return update_health(s, WEBHOOK_UNCLEAR);
+    }
+    rc = transfer_await(transfer, take_response, s);
+    if (rc != 0) {
+        return rc;
+    }
+    t->wait_ms = s->response.wait_ms;
+    return update_health(s, s->response.outcome);
 }
 
 /* NULL: it is still worth an attempt. The events of a failing webhook wait until it recovers or is
  * disabled. */
-static const char *reason_to_give_up(const struct task *t, const struct webhook_health *health)
+static const char *reason_to_give_up(const struct sending *s, const struct webhook_health *health)
 {
-    const struct sending *s = t->state;
     if (webhook_is_disabled(health)) {
         return "disabled";
     }
     if (s->backlog.pending.total - s->n_sent >= PENDING_MAX) {
         return "overflow";
     }
-    return health->stage == WEBHOOK_WORKING && is_overdue(t) ? "expired" : NULL;
+    return health->stage == WEBHOOK_WORKING && is_overdue(s) ? "expired" : NULL;
 }
 
-static void send_next(struct task *t)
+/* Sends the delivery or gives it up, and stores the result. */
+static int deliver(struct sending *s, const struct webhook_health *health)
 {
-    struct sending *s = t->state;
-    const struct webhook_ids *pending = &s->backlog.pending;
-    struct webhook_health health;
-    if (s->n_sent == pending->n || strcmp(pending->at[s->n_sent], s->horizon) > 0 ||
-        !task_holds_lease(t)) {
-        task_end(t, 0);
-        return;
-    }
-    webhook_delivery_close(&s->delivery);
-    int rc =
-        webhook_delivery_get(t->node->views, s->hook_id, pending->at[s->n_sent++], &s->delivery);
-    rc = rc == 0 ? hook_of(t, &s->hook) : rc;
-    rc = rc == 0 ? webhook_is_orphan(t->node->views, &s->hook) : rc;
-    rc = rc == 0 ? webhook_health_get(t->node->views, s->hook_id, &health) : rc;
-    if (rc != 0) { /* the next run cleans up after a webhook that is gone or an orphan */
-        task_end(t, rc == WEIR_ENOTFOUND || rc > 0 ? 0 : rc);
-        return;
-    }
-    const char *reason = reason_to_give_up(t, &health);
+    const char *reason = reason_to_give_up(s, health);
     if (reason != NULL) {
         webhook_give_up(&s->delivery, reason);
-        note(t);
     } else {
-        attempt_in_turn(t);
+        const int rc = attempt(s);
+        if (rc != 0) {
+            return rc;
+        }
     }
+    return task_write(s->task, VIEW_PRIVATE, s->delivery.name, &s->delivery.m.base);
 }
 
-/* --- Telling the owner; the run ends with that request --- */
+/* --- The pending deliveries --- */
 
-static void on_announced(void *request)
+static bool has_next(const struct sending *s)
 {
-    const struct api_request *req = request;
-    task_end(req->task, req->status == 200 ? 0 : WEIR_EUNAVAILABLE);
+    const struct webhook_ids *pending = &s->backlog.pending;
+    return s->n_sent < pending->n && strcmp(pending->at[s->n_sent], s->horizon) <= 0;
 }
 
-static void begin_announcement(struct api_request *req)
+/* WEIR_ENOTFOUND: the delivery or its webhook is gone, or that is an orphan. */
+static int read_next(struct sending *s, struct webhook_health *ret_health)
 {
-    const struct sending *s = req->task->state;
-    api_prepare(req, 200, json_object());
-    webhook_announce(req, &s->hook);
-}
-
-static void announce(struct task *t)
-{
-    const struct webhook_sender *sender = t->owner;
-    struct sending *s = t->state;
-    struct api_request *req = api_request_new(sender->api, &api_no_route);
-    if (req == NULL) {
-        task_end(t, WEIR_ENOMEM);
-        return;
+    const char *event_id = s->backlog.pending.at[s->n_sent++];
+    webhook_delivery_close(&s->delivery);
+    int rc = webhook_delivery_get(s->views, s->hook_id, event_id, &s->delivery);
+    if (rc != 0) {
+        return rc;
     }
-    req->task = t;
-    s->is_announcing = true;
-    (void)api_own(req, req, on_announced); /* the handler does not run without a free fiber */
-    api_request_start(req, begin_announcement);
-}
-
-static void abort_run(struct task *t)
-{
-    const struct sending *s = t->state;
-    if (!s->is_announcing) {
-        task_end(t, WEIR_ECLOSED);
+    rc = hook_of(s->task, &s->hook);
+    if (rc != 0) {
+        return rc;
     }
+    rc = webhook_is_orphan(s->views, &s->hook);
+    if (rc != 0) {
+        return rc > 0 ? WEIR_ENOTFOUND : rc;
+    }
+    return webhook_health_get(s->views, s->hook_id, ret_health);
 }
 
-/* --- A run --- */
-
-static void erase_next(struct task *t)
+/* The task keeps its claim during a short wait, so no other node sends either. */
+static int pause_as_asked(struct task *t)
 {
-    struct sending *s = t->state;
+    if (t->wait_ms > SLEEP_MAX_MS) {
+        return WEIR_EUNAVAILABLE;
+    }
+    const int rc = t->wait_ms > 0 ? fiber_sleep(t->wait_ms * UINT64_C(1000)) : 0;
+    if (rc == 0) {
+        t->wait_ms = 0;
+    }
+    return rc;
+}
+
+static int send_pending(struct sending *s)
+{
+    while (has_next(s) && task_holds_lease(s->task)) {
+        struct webhook_health health;
+        int rc = read_next(s, &health);
+        if (rc != 0) {
+            return rc == WEIR_ENOTFOUND ? 0 : rc; /* the next run cleans up */
+        }
+        rc = deliver(s, &health);
+        if (rc != 0) {
+            return rc;
+        }
+        if (s->delivery.m.state == WEBHOOK_PENDING) {
+            return WEIR_EUNAVAILABLE;
+        }
+        rc = pause_as_asked(s->task);
+        if (rc != 0) {
+            return rc;
+        }
+        if (s->delivery.m.state == WEBHOOK_DELIVERED && s->task->stored.failures > 0) {
+            return 0; /* the next failure begins with a short pause again */
+        }
+    }
+    return 0;
+}
+
+/* --- Erasing deliveries --- */
+
+static int erase_first(struct sending *s, const struct webhook_ids *ids, unsigned n)
+{
     const Weir__PrivateDelivery empty = WEIR__PRIVATE_DELIVERY__INIT;
     char name[PRIVATE_NAME_MAX + 1];
-    if (s->n_erased == s->n_doomed) {
-        send_next(t);
-        return;
+    for (unsigned i = 0; i < n; i++) {
+        webhook_record_name(s->hook_id, ids->at[i], name);
+        const int rc = task_write(s->task, VIEW_PRIVATE, name, &empty.base);
+        if (rc != 0) {
+            return rc;
+        }
     }
-    webhook_record_name(s->hook_id, s->doomed->at[s->n_erased++], name);
-    task_write(t, VIEW_PRIVATE, name, &empty.base, erase_next);
+    return 0;
 }
 
 /* How many of the oldest finished deliveries must go. */
@@ -301,90 +272,144 @@ static unsigned count_outdated(const struct task *t, const struct webhook_ids *f
     return n;
 }
 
-static void plan(struct task *t)
+/* Erases the outdated ones, or a whole batch if the webhook is gone. */
+static int trim_backlog(struct sending *s)
 {
-    struct sending *s = t->state;
     const struct webhook_backlog *b = &s->backlog;
-    struct webhook hook;
-    int rc = webhook_backlog(t->node->views, s->hook_id, &s->backlog);
-    rc = rc == 0 ? hook_of(t, &hook) : rc;
-    if (rc != 0 && rc != WEIR_ENOTFOUND) {
-        task_end(t, rc);
-        return;
-    }
-    s->doomed = &b->finished;
+    const int rc = hook_of(s->task, &s->hook);
     if (rc == WEIR_ENOTFOUND) {
-        s->doomed = b->pending.n > 0 ? &b->pending : &b->finished;
-        s->n_doomed = s->doomed->n;
-    } else {
-        s->n_doomed = count_outdated(t, &b->finished);
+        const struct webhook_ids *doomed = b->pending.n > 0 ? &b->pending : &b->finished;
+        return erase_first(s, doomed, doomed->n);
     }
-    erase_next(t);
+    if (rc != 0) {
+        return rc;
+    }
+    return erase_first(s, &b->finished, count_outdated(s->task, &b->finished));
 }
 
-static void check_health(struct task *t)
+static int handle_backlog(struct sending *s)
 {
-    struct sending *s = t->state;
-    const Weir__PrivateDelivery empty = WEIR__PRIVATE_DELIVERY__INIT;
-    struct webhook_health health;
-    int rc = webhook_health_get(t->node->views, s->hook_id, &health);
-    rc = rc == 0 ? hook_of(t, &s->hook) : rc;
-    if (rc == WEIR_ENOTFOUND && health.stage != WEBHOOK_WORKING) {
-        task_write(t, VIEW_PRIVATE, s->hook_id, &empty.base, plan);
-    } else if (rc == 0 && health.stage == WEBHOOK_DISABLED) {
-        announce(t);
-    } else {
-        plan(t);
+    int rc = webhook_backlog(s->views, s->hook_id, &s->backlog);
+    if (rc != 0) {
+        return rc;
     }
+    rc = trim_backlog(s);
+    if (rc != 0) {
+        return rc;
+    }
+    return send_pending(s);
 }
 
-/* Removes a webhook of a former owner. It can also look like one because this node lags. */
-static void check_owner(struct task *t)
+/* --- The webhook itself --- */
+
+static void handle_announcement(struct api_request *req, void *hook)
 {
-    struct sending *s = t->state;
+    api_prepare(req, 200, json_object());
+    (void)webhook_announce(req, hook);
+}
+
+static int announce(struct sending *s)
+{
+    struct api_request *req = api_request_new(s->sender->api, &api_no_route);
+    if (req == NULL) {
+        return WEIR_ENOMEM;
+    }
+    req->task = s->task;
+    if (api_request_run_here(req, handle_announcement, &s->hook) == 200) {
+        return 0;
+    }
+    return fiber_is_cancelled() ? WEIR_ECLOSED : WEIR_EUNAVAILABLE;
+}
+
+static bool is_orphan(struct sending *s)
+{
+    return hook_of(s->task, &s->hook) == 0 && webhook_is_orphan(s->views, &s->hook) > 0;
+}
+
+/* 1: the webhook belongs to a former owner; 0: it does not; or an error. It can also look like
+ * that because this node lags. */
+static int confirm_orphan(struct sending *s)
+{
+    for (uint32_t partition = 0; is_orphan(s); partition++) {
+        if (partition >= views_partitions(s->views, VIEW_ACCOUNTS)) {
+            return 1;
+        }
+        const int rc = task_catch_up_partition(s->task, VIEW_ACCOUNTS, partition);
+        if (rc != 0) {
+            return rc;
+        }
+    }
+    return 0;
+}
+
+static int erase_webhook(struct sending *s)
+{
     const Weir__PrivateWebhook empty = WEIR__PRIVATE_WEBHOOK__INIT;
     char name[PRIVATE_NAME_MAX + 1];
-    struct webhook hook;
-    if (hook_of(t, &hook) != 0 || webhook_is_orphan(t->node->views, &hook) <= 0) {
-        check_health(t);
-    } else if (s->n_accounts < views_partitions(t->node->views, VIEW_ACCOUNTS)) {
-        task_catch_up_partition(t, VIEW_ACCOUNTS, s->n_accounts++, check_owner);
-    } else {
-        webhook_record_name(hook.scope, hook.id, name);
-        task_write(t, VIEW_PRIVATE, name, &empty.base, plan);
-    }
+    webhook_record_name(s->hook.scope, s->hook.id, name);
+    return task_write(s->task, VIEW_PRIVATE, name, &empty.base);
 }
 
-static void catch_up(struct task *t)
+/* Erases an orphan, or the health of a webhook that is gone. */
+static int check_webhook(struct sending *s, bool *ret_is_unannounced)
 {
-    struct sending *s = t->state;
-    if (s->n_caught_up < views_partitions(t->node->views, VIEW_PRIVATE)) {
-        task_catch_up_partition(t, VIEW_PRIVATE, s->n_caught_up++, catch_up);
-    } else {
-        check_owner(t);
+    const Weir__PrivateDelivery empty = WEIR__PRIVATE_DELIVERY__INIT;
+    struct webhook_health health;
+    *ret_is_unannounced = false;
+    int rc = confirm_orphan(s);
+    if (rc != 0) {
+        return rc > 0 ? erase_webhook(s) : rc;
     }
+    if (webhook_health_get(s->views, s->hook_id, &health) != 0) {
+        return 0;
+    }
+    rc = hook_of(s->task, &s->hook);
+    if (rc == WEIR_ENOTFOUND && health.stage != WEBHOOK_WORKING) {
+        return task_write(s->task, VIEW_PRIVATE, s->hook_id, &empty.base);
+    }
+    *ret_is_unannounced = rc == 0 && health.stage == WEBHOOK_DISABLED;
+    return 0;
 }
+
+/* --- A run --- */
 
 /* Deliveries are written one after the other, but to different partitions. So this node may have a
  * later one without an earlier one, until it has caught up. */
-static void start(struct task *t)
+static int catch_up(struct sending *s)
 {
-    struct sending *s = t->state;
-    id_of(t, s->hook_id);
-    int rc = webhook_backlog(t->node->views, s->hook_id, &s->backlog);
+    int rc = webhook_backlog(s->views, s->hook_id, &s->backlog);
     if (rc != 0) {
-        task_end(t, rc);
-        return;
+        return rc;
     }
     memcpy(s->horizon, s->backlog.newest_pending, sizeof(s->horizon));
-    catch_up(t);
+    for (uint32_t i = 0; i < views_partitions(s->views, VIEW_PRIVATE); i++) {
+        rc = task_catch_up_partition(s->task, VIEW_PRIVATE, i);
+        if (rc != 0) {
+            return rc;
+        }
+    }
+    return 0;
 }
 
-static void cleanup(struct task *t)
+static int run(struct task *t)
 {
-    struct sending *s = t->state;
-    transfer_cancel(s->transfer);
-    webhook_delivery_close(&s->delivery);
+    struct sending s = {.task = t, .sender = t->owner, .views = t->node->views};
+    bool is_unannounced = false;
+    id_of(t, s.hook_id);
+    int rc = catch_up(&s);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = check_webhook(&s, &is_unannounced);
+    if (rc != 0) {
+        return rc;
+    }
+    if (is_unannounced) {
+        return announce(&s);
+    }
+    rc = handle_backlog(&s);
+    webhook_delivery_close(&s.delivery);
+    return rc;
 }
 
 /* --- Finding work --- */
@@ -458,12 +483,9 @@ static void look_for_aged(struct env_timer *timer)
 static const struct task_work send_work = {.kind = TASK_WEBHOOK,
                                            .running_max = AT_ONCE,
                                            .writes_outside = true,
-                                           .state_size = sizeof(struct sending),
                                            .load = load,
                                            .wanted = is_wanted,
-                                           .start = start,
-                                           .abort = abort_run,
-                                           .cleanup = cleanup};
+                                           .run = run};
 
 int webhook_sender_new(struct api *api, struct webhook_sender **ret_sender, struct error *err)
 {
