@@ -5,6 +5,7 @@
 
 #include "nodes/api/webhooks/health.h"
 #include "nodes/api/webhooks/owner.h"
+#include "nodes/api/webhooks/places.h"
 #include "nodes/api/webhooks/sender.h"
 #include "nodes/homes/homes.h"
 #include "views/accounts/restored.h"
@@ -18,95 +19,73 @@ struct source_head {
     struct webhook_event event;
 };
 
-static void search(struct task *t);
-
-static void continue_search(struct task *t)
-{
-    task_slice_start(t, 0, search);
-}
-
-static void save_places(struct task *t, task_step_cb next)
-{
-    const struct webhook_collection *c = t->state;
-    task_write(t, VIEW_PRIVATE, c->places.name, &c->places.m.base, next);
-}
+struct collection {
+    struct task *task;
+    const struct api *api;
+    struct views *views;
+    uint32_t home;
+    int64_t from_ms, horizon_ms; /* earlier events are skipped; later ones wait for the next run */
+    struct webhook_places places;
+    struct source_head *heads; /* one for each source */
+};
 
 /* --- Storing one event --- */
 
-static void end_event(struct task *t)
-{
-    struct webhook_collection *c = t->state;
-    json_decref(c->json);
-    c->json = NULL;
-    c->places.memory[c->source].next = c->heads[c->source].event.number + 1;
-    c->heads[c->source].state = HEAD_UNKNOWN;
-    if (++c->n_events % EVENTS_UNSAVED_MAX == 0) {
-        save_places(t, continue_search);
-    } else {
-        continue_search(t);
-    }
-}
-
-static bool needs_delivery(const struct webhook_collection *c, const struct webhook *hook,
-                           const char *event_id)
+static bool needs_delivery(struct views *views, const struct webhook *hook, const char *event_id,
+                           json_t *json)
 {
     struct webhook_delivery delivery;
-    if (!hook->gets_unlisted && !webhook_event_is_listed(c->json)) {
+    if (!hook->gets_unlisted && !webhook_event_is_listed(json)) {
         return false;
     }
     struct webhook_health health;
-    if (webhook_health_get(c->api->node->views, hook->id, &health) == 0 &&
-        webhook_is_disabled(&health)) {
+    if (webhook_health_get(views, hook->id, &health) == 0 && webhook_is_disabled(&health)) {
         return false;
     }
-    int rc = webhook_delivery_get(c->api->node->views, hook->id, event_id, &delivery);
+    int rc = webhook_delivery_get(views, hook->id, event_id, &delivery);
     webhook_delivery_close(&delivery);
     return rc != 0;
 }
 
-static void store_next(struct task *t)
+static int store_delivery(struct collection *c, const struct webhook *hook, const char *event_id,
+                          json_t *json)
 {
-    struct webhook_collection *c = t->state;
-    const char *id = c->heads[c->source].event.id;
     struct webhook_delivery delivery;
-    while (c->n_stored < c->hooks.n && !needs_delivery(c, &c->hooks.at[c->n_stored], id)) {
-        c->n_stored++;
+    if (!needs_delivery(c->views, hook, event_id, json)) {
+        return 0;
     }
-    if (c->n_stored == c->hooks.n || c->json == NULL) {
-        end_event(t);
-        return;
-    }
-    int rc =
-        webhook_delivery_new(&c->api->seal, &c->hooks.at[c->n_stored++], id, c->json, &delivery);
+    int rc = webhook_delivery_new(&c->api->seal, hook, event_id, json, &delivery);
     if (rc == 0) {
-        task_write(t, VIEW_PRIVATE, delivery.name, &delivery.m.base, store_next);
-    } else {
-        task_end(t, rc);
+        rc = task_write(c->task, VIEW_PRIVATE, delivery.name, &delivery.m.base);
     }
     webhook_delivery_close(&delivery);
+    return rc;
 }
 
-static void store_event(struct task *t, size_t source)
+static int store_event(struct collection *c, const struct webhook_event *event)
 {
-    struct webhook_collection *c = t->state;
-    const struct webhook_event *event = &c->heads[source].event;
-    c->source = source;
-    c->hooks.n = 0;
-    c->n_stored = 0;
-    int rc = webhooks_wanting(t->node->views, event, &c->hooks);
-    rc = rc == 0 ? webhooks_drop_orphans(t->node->views, &c->hooks) : rc;
-    rc = rc == 0 ? webhook_event_describe(t->node, c->api->zones, event, &c->json) : rc;
+    struct webhook_list hooks = {0};
+    json_t *json = NULL;
+    int rc = webhooks_wanting(c->views, event, &hooks);
     if (rc != 0) {
-        task_end(t, rc);
-    } else {
-        store_next(t);
+        return rc;
     }
+    rc = webhooks_drop_orphans(c->views, &hooks);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = webhook_event_describe(c->api->node, c->api->zones, event, &json);
+    for (unsigned i = 0; rc == 0 && json != NULL && i < hooks.n; i++) {
+        rc = store_delivery(c, &hooks.at[i], event->id, json);
+    }
+    json_decref(json);
+    return rc;
 }
 
 /* --- Finding the next one --- */
 
 /* 1: a webhook wants it; 0: none does; or an error. */
-static int is_wanted(const struct webhook_collection *c, const struct webhook_event *event)
+static int is_wanted(const struct collection *c, const struct webhook_event *event)
 {
     const struct node *node = c->api->node;
     struct webhook_list hooks;
@@ -122,22 +101,25 @@ static int is_wanted(const struct webhook_collection *c, const struct webhook_ev
 }
 
 /* Reads one event of a source, and skips it unless a webhook wants it. */
-static int read_head(struct webhook_collection *c, size_t source)
+static int read_head(struct collection *c, size_t source)
 {
-    struct views *views = c->api->node->views;
     Weir__CollectedSource *place = &c->places.memory[source];
     struct source_head *head = &c->heads[source];
-    int rc = webhook_event_from(views, place->topic, place->partition, place->next, &head->event);
+    int rc =
+        webhook_event_from(c->views, place->topic, place->partition, place->next, &head->event);
     if (rc == WEIR_ENOTFOUND) {
-        place->offset = views_offset(views, place->topic, place->partition);
+        place->offset = views_offset(c->views, place->topic, place->partition);
         head->state = HEAD_NONE;
         return 0;
     }
-    if (rc == 0 && head->event.time_ms > c->horizon_ms) {
+    if (rc != 0) {
+        return rc;
+    }
+    if (head->event.time_ms > c->horizon_ms) {
         head->state = HEAD_NONE;
         return 0;
     }
-    rc = rc == 0 ? is_wanted(c, &head->event) : rc;
+    rc = is_wanted(c, &head->event);
     if (rc == 0) {
         place->next = head->event.number + 1;
     } else if (rc > 0) {
@@ -146,98 +128,111 @@ static int read_head(struct webhook_collection *c, size_t source)
     return rc < 0 ? rc : 0;
 }
 
-static void end_run(struct task *t)
+/* Reads each source up to its first wanted event, or to its end. */
+static int read_heads(struct collection *c)
 {
-    task_end(t, 0);
+    int rc = fiber_sleep(0);
+    if (rc != 0) {
+        return rc;
+    }
+    for (size_t i = 0; i < c->places.m.n_sources; i++) {
+        while (c->heads[i].state == HEAD_UNKNOWN) {
+            rc = read_head(c, i);
+            if (rc != 0) {
+                return rc;
+            }
+            rc = fiber_pace();
+            if (rc != 0) {
+                return rc;
+            }
+        }
+    }
+    return 0;
 }
 
-static void store_oldest(struct task *t)
+/* NULL: no source has an event left. */
+static struct source_head *oldest_head(const struct collection *c)
 {
-    const struct webhook_collection *c = t->state;
-    const struct source_head *oldest = NULL;
-    for (const struct source_head *h = c->heads; h < c->heads + c->places.m.n_sources; h++) {
+    struct source_head *oldest = NULL;
+    for (struct source_head *h = c->heads; h < c->heads + c->places.m.n_sources; h++) {
         if (h->state == HEAD_FOUND &&
             (oldest == NULL || strcmp(h->event.id, oldest->event.id) < 0)) {
             oldest = h;
         }
     }
-    if (oldest != NULL) {
-        store_event(t, (size_t)(oldest - c->heads));
-    } else {
-        save_places(t, end_run);
-    }
+    return oldest;
 }
 
-static void search(struct task *t)
+/* --- A run --- */
+
+static int save_places(struct collection *c)
 {
-    struct webhook_collection *c = t->state;
-    for (size_t i = 0; i < c->places.m.n_sources; i++) {
-        while (c->heads[i].state == HEAD_UNKNOWN) {
-            int rc = read_head(c, i);
-            if (rc != 0) {
-                task_end(t, rc);
-                return;
-            }
-            if (!work_has_time(&t->slice)) {
-                continue_search(t);
-                return;
-            }
+    return task_write(c->task, VIEW_PRIVATE, c->places.name, &c->places.m.base);
+}
+
+static int merge_sources(struct collection *c)
+{
+    for (unsigned n_events = 1;; n_events++) {
+        int rc = read_heads(c);
+        if (rc != 0) {
+            return rc;
+        }
+        struct source_head *head = oldest_head(c);
+        if (head == NULL) {
+            return save_places(c);
+        }
+        rc = store_event(c, &head->event);
+        if (rc != 0) {
+            return rc;
+        }
+        c->places.memory[head - c->heads].next = head->event.number + 1;
+        head->state = HEAD_UNKNOWN;
+        rc = n_events % EVENTS_UNSAVED_MAX == 0 ? save_places(c) : 0;
+        if (rc != 0) {
+            return rc;
         }
     }
-    store_oldest(t);
 }
 
-/* --- The start: this node gets all events and all webhooks up to the horizon --- */
-
-static void catch_up_sources(struct task *t)
+/* Loads the places, and waits until this node has all webhooks and events up to the horizon. */
+static int catch_up(struct collection *c)
 {
-    struct webhook_collection *c = t->state;
-    Weir__RestoreState restore = WEIR__RESTORE_STATE__INIT;
-    if (c->n_caught_up < c->places.m.n_sources) {
-        const Weir__CollectedSource *source = &c->places.memory[c->n_caught_up++];
-        task_catch_up_partition(t, source->topic, source->partition, catch_up_sources);
-        return;
+    for (uint32_t i = 0; i < views_partitions(c->views, VIEW_PRIVATE); i++) {
+        const int rc = task_catch_up_partition(c->task, VIEW_PRIVATE, i);
+        if (rc != 0) {
+            return rc;
+        }
     }
-    int rc = accounts_restore_state(t->node->views, &restore);
+    int rc = webhook_places_load(c->api->node, c->home, &c->places);
+    for (size_t i = 0; rc == 0 && i < c->places.m.n_sources; i++) {
+        const Weir__CollectedSource *source = &c->places.memory[i];
+        rc = task_catch_up_partition(c->task, source->topic, source->partition);
+    }
+    return rc;
+}
+
+static int collect(struct collection *c)
+{
+    Weir__RestoreState restore = WEIR__RESTORE_STATE__INIT;
+    int rc = catch_up(c);
     if (rc != 0) {
-        task_end(t, rc);
-        return;
+        return rc;
+    }
+    rc = accounts_restore_state(c->views, &restore);
+    if (rc != 0) {
+        return rc;
     }
     c->from_ms = restore.restored_ms; /* a restore can give old events new places */
-    continue_search(t);
-}
-
-static void catch_up_private(struct task *t)
-{
-    struct webhook_collection *c = t->state;
-    if (c->n_caught_up < views_partitions(t->node->views, VIEW_PRIVATE)) {
-        task_catch_up_partition(t, VIEW_PRIVATE, (uint32_t)c->n_caught_up++, catch_up_private);
-        return;
-    }
-    int rc = webhook_places_load(t->node, c->home, &c->places);
     c->heads = calloc(c->places.m.n_sources + 1, sizeof(*c->heads));
-    if (rc != 0 || c->heads == NULL) {
-        task_end(t, rc != 0 ? rc : WEIR_ENOMEM);
-        return;
-    }
-    c->n_caught_up = 0;
-    catch_up_sources(t);
+    return c->heads != NULL ? merge_sources(c) : WEIR_ENOMEM;
 }
 
-void webhook_collection_start(struct task *t, const struct api *api, uint32_t home,
-                              int64_t horizon_ms)
+int webhook_collect(struct task *t, const struct api *api, uint32_t home, int64_t horizon_ms)
 {
-    struct webhook_collection *c = t->state;
-    c->api = api;
-    c->home = home;
-    c->horizon_ms = horizon_ms;
-    catch_up_private(t);
-}
-
-void webhook_collection_cleanup(struct task *t)
-{
-    struct webhook_collection *c = t->state;
-    webhook_places_close(&c->places);
-    json_decref(c->json);
-    free(c->heads);
+    struct collection c = {
+        .task = t, .api = api, .views = t->node->views, .home = home, .horizon_ms = horizon_ms};
+    const int rc = collect(&c);
+    webhook_places_close(&c.places);
+    free(c.heads);
+    return rc;
 }

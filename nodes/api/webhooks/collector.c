@@ -6,6 +6,8 @@
 #include <sys/param.h>
 
 #include "nodes/api/webhooks/collection.h"
+#include "nodes/api/webhooks/places.h"
+#include "nodes/api/webhooks/store.h"
 #include "nodes/homes/homes.h"
 #include "nodes/runtime/serving.h"
 #include "views/lifecycle/lifecycle.h"
@@ -201,23 +203,14 @@ static bool is_wanted(const struct task *t)
     return is_behind;
 }
 
-static void start(struct task *t)
+static int run(struct task *t)
 {
     const struct webhook_collector *c = t->owner;
-    if (is_current(t)) {
-        webhook_collection_start(t, c->api, (uint32_t)t->id - 1, c->newest_ms);
-    } else {
-        task_end(t, 0);
-    }
+    return is_current(t) ? webhook_collect(t, c->api, (uint32_t)t->id - 1, c->newest_ms) : 0;
 }
 
-static const struct task_work collect_work = {.kind = TASK_COLLECT,
-                                              .running_max = AT_ONCE,
-                                              .state_size = sizeof(struct webhook_collection),
-                                              .load = load,
-                                              .wanted = is_wanted,
-                                              .start = start,
-                                              .cleanup = webhook_collection_cleanup};
+static const struct task_work collect_work = {
+    .kind = TASK_COLLECT, .running_max = AT_ONCE, .load = load, .wanted = is_wanted, .run = run};
 
 int webhook_collector_new(struct api *api, struct webhook_collector **ret_collector,
                           struct error *err)
