@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/backoff.h"
+#include "base/fiber/signal.h"
 #include "base/logging.h"
 #include "base/metrics.h"
 #include "base/text/strbuf.h"
@@ -44,7 +45,7 @@ struct failure {
     char detail[ERROR_TEXT_MAX];
 };
 
-/* The state of a running task. Its id is the source's changed_ms, so a change ends any pause. */
+/* A run of a task. Its id is the source's changed_ms, so a change ends any pause. */
 struct pull {
     struct task *task;
     struct map_link link;
@@ -58,6 +59,8 @@ struct pull {
     unsigned pause_s, flowing_s;
     unsigned turn; /* as in struct dial */
     struct failure failure;
+    struct fiber_signal ended;
+    bool must_rest; /* after its end */
 };
 
 /* --- One source --- */
@@ -78,15 +81,6 @@ static int read_failure(void *data, const Weir__Task *stored)
 static unsigned rest_s(void)
 {
     return timing_ms(TIMING_CAMERA_REST) / 1000;
-}
-
-static void rest(struct pull *p)
-{
-    struct task *t = p->task;
-    const struct failure *f = &p->failure;
-    (void)str_shorten(t->error, sizeof(t->error), "%u %s %s", f->count, f->problem, f->detail);
-    t->wait_ms = p->pause_s * 1000;
-    task_end(t, WEIR_EUNAVAILABLE);
 }
 
 /* A refusal has no detail, or the status 403. With other details, no password was sent. */
@@ -151,7 +145,7 @@ static void try_again(struct pull *p)
 {
     const struct pulls *pulls = p->task->owner;
     if (p->source.address.port == 0 || must_wait(p->task)) {
-        task_end(p->task, 0);
+        fiber_signal_raise(&p->ended);
         return;
     }
     p->flowing_s = 0;
@@ -188,11 +182,12 @@ static bool read_source(struct pull *p)
     return true;
 }
 
+/* The pull may be gone when this returns. */
 static void on_tick(struct env_timer *timer)
 {
     struct pull *p = timer->data;
     if (p->is_outdated && !read_source(p)) {
-        task_end(p->task, 0);
+        fiber_signal_raise(&p->ended);
         return;
     }
     env_timer_start_aligned(timer, TICK_US, on_tick);
@@ -202,7 +197,8 @@ static void on_tick(struct env_timer *timer)
         }
         attempt_check_tracks(p->attempt, &p->watchdog);
     } else if (p->pause_s >= rest_s()) {
-        rest(p);
+        p->must_rest = true;
+        fiber_signal_raise(&p->ended);
     } else if (p->pause_s > 1) {
         p->pause_s--;
     } else if (p->is_listed && task_holds_lease(p->task)) {
@@ -229,46 +225,50 @@ static bool is_wanted(const struct task *t)
     return rc == 0 ? !source.paused && (uint64_t)source.changed_ms == t->id : rc != WEIR_ENOTFOUND;
 }
 
-static void start(struct task *t)
-{
-    struct pull *p = t->state;
-    p->task = t;
-    memcpy(p->channel, t->channel, sizeof(p->channel));
-    metric_add(sources_gauge, 1);
-    /* Without a claim, every home would connect. */
-    if (t->epoch == 0 || env_timer_init(t->node->env, &p->timer) != 0) {
-        task_end(t, WEIR_EUNAVAILABLE);
-        return;
-    }
-    if (!t->takes_over) { /* else the source may have worked since that failure */
-        (void)task_find(t->node->views, TASK_PULL, t->channel, t->id, read_failure, &p->failure);
-    }
-    p->timer.data = p;
-    reload(p);
-}
-
 static bool is_idle(const struct task *t)
 {
-    const struct pull *p = t->state;
+    const struct pull *p = t->progress;
     return p->attempt == NULL || !attempt_is_flowing(p->attempt);
 }
 
-/* Not as a failure: the next holder would have to wait. */
-static void hand_over(struct task *t)
+/* Ends the run with a failure, which stores the problem and the pause. */
+static int rest(const struct pull *p)
 {
-    task_end(t, 0);
+    struct task *t = p->task;
+    const struct failure *f = &p->failure;
+    (void)str_shorten(t->error, sizeof(t->error), "%u %s %s", f->count, f->problem, f->detail);
+    t->wait_ms = p->pause_s * 1000;
+    return WEIR_EUNAVAILABLE;
 }
 
-static void cleanup(struct task *t)
+static int run(struct task *t)
 {
     struct pulls *pulls = t->owner;
-    struct pull *p = t->state;
-    stop_attempt(p, false);
-    env_timer_close(&p->timer);
-    if (p->is_listed) {
-        map_remove(&pulls->held, &p->link);
+    struct pull p = {.task = t};
+    memcpy(p.channel, t->channel, sizeof(p.channel));
+    /* Without a claim, every home would connect. */
+    if (t->epoch == 0 || env_timer_init(t->node->env, &p.timer) != 0) {
+        return WEIR_EUNAVAILABLE;
+    }
+    p.timer.data = &p;
+    if (!t->takes_over) { /* else the source may have worked since that failure */
+        (void)task_find(t->node->views, TASK_PULL, t->channel, t->id, read_failure, &p.failure);
+    }
+
+    metric_add(sources_gauge, 1);
+    t->progress = &p;
+    reload(&p);
+    /* A cancellation is no failure: the next holder would have to wait. */
+    (void)fiber_signal_await(&p.ended, "source");
+
+    t->progress = NULL;
+    stop_attempt(&p, false);
+    env_timer_close(&p.timer);
+    if (p.is_listed) {
+        map_remove(&pulls->held, &p.link);
     }
     metric_add(sources_gauge, -1);
+    return p.must_rest ? rest(&p) : 0;
 }
 
 /* --- All sources --- */
@@ -382,13 +382,10 @@ int pulls_new(struct node *node, publisher_seat_cb seat, void *data, struct pull
                                      .is_idle = is_idle,
                                      .running_max = max,
                                      .writes_outside = true,
-                                     .state_size = sizeof(struct pull),
                                      .load = load,
                                      .wanted = is_wanted,
                                      .must_wait = claim_must_wait,
-                                     .start = start,
-                                     .abort = hand_over,
-                                     .cleanup = cleanup};
+                                     .run = run};
     int rc = task_queue_new(node, &pulls->work, pulls, &pulls->queue, err);
     if (rc != 0) {
         free(pulls);
