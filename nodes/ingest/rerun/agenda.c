@@ -9,11 +9,11 @@
 #include "nodes/services/encoders/refusal.h"
 #include "nodes/site/hold.h"
 
-#define SLICE_RECORDS 16
-#define RETRY_US      1000000
-#define ACTIVE_US     10000000 /* between checks while an event should play */
-#define IDLE_US       60000000 /* before that: the wall clock may jump */
-#define REFUSAL_MS    60000    /* the owner sees another refusal for so long */
+#define SCAN_RECORDS 16 /* at once */
+#define RETRY_US     1000000
+#define ACTIVE_US    10000000 /* between checks while an event should play */
+#define IDLE_US      60000000 /* before that: the wall clock may jump */
+#define REFUSAL_MS   60000    /* the owner sees another refusal for so long */
 
 struct agenda {
     struct map_link link;
@@ -123,21 +123,27 @@ static int take_event(void *data, const Weir__PrivateRecord *record)
 
 /* --- All channels --- */
 
-static void scan(struct work *work)
+static void scan(void *reruns)
 {
-    struct reruns *r = work->data;
-    int rc =
-        private_slice(r->node->views, PRIVATE_BODY(EVENT), &r->place, SLICE_RECORDS, take_event, r);
-    if (rc != 0) {
-        work_start(work, rc < 0 ? RETRY_US : 0, scan);
+    struct reruns *r = reruns;
+    struct private_place place = {0};
+    for (;;) {
+        const int rc =
+            private_slice(r->node->views, PRIVATE_BODY(EVENT), &place, SCAN_RECORDS, take_event, r);
+        if (rc == 0) {
+            return;
+        }
+        if (fiber_sleep(rc < 0 ? RETRY_US : 0) != 0) {
+            routine_start(&r->scan, RETRY_US); /* unless it is closed */
+            return;
+        }
     }
 }
 
 int rerun_agendas_load(void *reruns)
 {
     struct reruns *r = reruns;
-    r->place = (struct private_place){0};
-    work_start(&r->scan, 0, scan);
+    routine_start(&r->scan, 0);
     return 0;
 }
 
@@ -205,7 +211,7 @@ static void on_skipped(void *data, enum view_topic topic, uint32_t partition)
 
 static void release(struct reruns *r)
 {
-    work_close(&r->scan);
+    routine_close(&r->scan, NULL, NULL);
     zones_free(r->zones);
     free(r);
 }
@@ -214,14 +220,13 @@ int reruns_new(struct node *node, publisher_seat_cb seat, void *data, struct rer
                struct error *err)
 {
     struct reruns *r = calloc(1, sizeof(*r));
-    if (r == NULL || work_init(node->env, &r->scan) != 0) {
+    if (r == NULL || routine_init(node->env, &r->scan, "rerun_scan", scan, r) != 0) {
         free(r);
         return error_set(err, WEIR_ENOMEM, "reruns: out of memory");
     }
     r->node = node;
     r->seat = seat;
     r->seat_data = data;
-    r->scan.data = r;
     int rc = zones_new(node->env, &r->zones, err);
     if (rc == 0) {
         rc = task_queue_new(node, &rerun_work, r, &r->queue, err);

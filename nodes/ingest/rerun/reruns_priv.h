@@ -2,7 +2,7 @@
 #ifndef NODES_INGEST_RERUN_RERUNS_PRIV_H
 #define NODES_INGEST_RERUN_RERUNS_PRIV_H
 
-#include "base/scheduler.h"
+#include "base/fiber/routine.h"
 #include "nodes/ingest/rerun/playout.h"
 #include "nodes/ingest/rerun/reruns.h"
 #include "nodes/runtime/task_queue.h"
@@ -18,8 +18,7 @@ struct reruns {
     struct map agendas; /* of the channels with a rerun that is not over */
     struct map running; /* the tasks of this node */
     struct view_listener events, recordings, accounts;
-    struct work scan; /* over all events */
-    struct private_place place;
+    struct routine scan; /* over all events */
 };
 
 extern const struct task_work rerun_work;

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/fiber/signal.h"
 #include "base/logging.h"
 #include "nodes/ingest/progress/on_air.h"
 #include "nodes/ingest/rerun/cues.h"
@@ -47,6 +48,10 @@ struct rerun {
     struct storage_measurement *measurement;
     uint64_t room_checked_ns;
     bool lacks_room;
+    struct fiber_signal measured; /* for the first time */
+    struct fiber_signal ended;
+    bool has_failed;
+    int error; /* of that failure; 0: the session has ended it */
 };
 
 /* --- The publisher --- */
@@ -140,21 +145,6 @@ static void disconnect(struct rerun *r)
 
 /* --- Playing --- */
 
-static void on_paused(struct env_timer *timer)
-{
-    const struct rerun *r = timer->data;
-    task_end(r->task, 0);
-}
-
-static void fail(struct rerun *r, int status)
-{
-    if (status != 0) {
-        log_warn("rerun_failed", "channel=%s error=\"%s\"", r->channel, error_name(status));
-    }
-    disconnect(r);
-    env_timer_start(&r->timer, PAUSE_US, on_paused);
-}
-
 static int deliver(struct rerun *r)
 {
     for (unsigned i = 0; i < TAGS_PER_TICK && r->outlet != NULL && r->outlet->is_accepted; i++) {
@@ -196,10 +186,10 @@ static int check_room(struct rerun *r, void (*cb)(void *data, const struct stora
 /* The next holder's session has the other origin, which divides the stream. */
 static void end_if_room_changed(void *data, const struct storage_report *report)
 {
-    const struct rerun *r = data;
+    struct rerun *r = data;
     const int64_t room = storage_room(report).bytes;
     if (r->lacks_room ? room > RESUME_BYTES && !report->is_incomplete : room <= 0) {
-        task_end(r->task, 0);
+        fiber_signal_raise(&r->ended);
     }
 }
 
@@ -215,13 +205,16 @@ static void watch_room(struct rerun *r)
     }
 }
 
+/* The rerun may be gone when this returns. */
 static void on_tick(struct env_timer *timer)
 {
     struct rerun *r = timer->data;
     int state = playout_advance(&r->playout);
     int rc = state < 0 ? state : deliver(r);
     if (rc != 0 || r->outlet == NULL) {
-        fail(r, rc);
+        r->has_failed = true;
+        r->error = rc;
+        fiber_signal_raise(&r->ended);
         return;
     }
     struct session *session = r->outlet->base.session;
@@ -235,7 +228,7 @@ static void on_tick(struct env_timer *timer)
     if (state == PLAYOUT_ENDED) {
         session_unpublish(session);
     }
-    task_end(r->task, 0);
+    fiber_signal_raise(&r->ended);
 }
 
 void rerun_task_notify(struct reruns *r, const char *channel)
@@ -267,67 +260,82 @@ static bool must_wait(const struct task *t)
     return on_air_rerun(t) || log_allowance_is_spent();
 }
 
-static void play(struct rerun *r)
-{
-    int rc = playout_open(&r->playout);
-    if (rc == 0) {
-        rc = publish(r);
-    }
-    if (rc == WEIR_ENOTFOUND) {
-        task_end(r->task, 0);
-    } else if (rc != 0) {
-        fail(r, rc);
-    } else {
-        env_timer_start(&r->timer, 0, on_tick);
-    }
-}
-
-static void play_within_room(void *data, const struct storage_report *report)
+static void take_first_report(void *data, const struct storage_report *report)
 {
     struct rerun *r = data;
     r->lacks_room = storage_room(report).bytes <= 0;
     if (r->lacks_room) {
         log_warn("rerun_not_recorded", "channel=%s", r->channel);
     }
-    play(r);
+    fiber_signal_raise(&r->measured);
 }
 
-static void start(struct task *t)
+/* Sets `lacks_room`. A rerun whose room can't be measured is recorded. */
+static int measure_room(struct rerun *r)
 {
-    struct reruns *all = t->owner;
-    struct rerun *r = t->state;
-    r->task = t;
-    memcpy(r->channel, t->channel, sizeof(r->channel));
-    map_add(&all->running, &r->link, map_hash_text(r->channel));
-    r->playout = (struct playout){.node = t->node, .zones = all->zones, .channel = r->channel};
-    if (env_timer_init(t->node->env, &r->timer) != 0) {
-        task_end(t, WEIR_ENOMEM);
-        return;
-    }
-    r->timer.data = r;
     struct programme p;
-    if (playout_upcoming(t->node, all->zones, r->channel, &p) != 0 || !p.is_recorded ||
-        check_room(r, play_within_room) != 0) {
-        play(r);
+    if (playout_upcoming(r->task->node, r->playout.zones, r->channel, &p) != 0 || !p.is_recorded ||
+        check_room(r, take_first_report) != 0) {
+        return 0;
     }
+    return fiber_signal_await(&r->measured, "storage");
 }
 
-static void cleanup(struct task *t)
+static int pause_after_failure(struct rerun *r, int error)
+{
+    if (error != 0) {
+        log_warn("rerun_failed", "channel=%s error=\"%s\"", r->channel, error_name(error));
+    }
+    disconnect(r);
+    return fiber_sleep(PAUSE_US);
+}
+
+static int play(struct rerun *r)
+{
+    int rc = measure_room(r);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = playout_open(&r->playout);
+    if (rc == 0) {
+        rc = publish(r);
+    }
+    if (rc != 0) {
+        return rc == WEIR_ENOTFOUND ? 0 : pause_after_failure(r, rc);
+    }
+    env_timer_start(&r->timer, 0, on_tick);
+    rc = fiber_signal_await(&r->ended, "programme");
+    if (rc != 0) {
+        return rc;
+    }
+    return r->has_failed ? pause_after_failure(r, r->error) : 0;
+}
+
+static int run(struct task *t)
 {
     struct reruns *all = t->owner;
-    struct rerun *r = t->state;
-    map_remove(&all->running, &r->link);
-    env_timer_close(&r->timer);
-    disconnect(r);
+    struct rerun r = {.task = t};
+    if (env_timer_init(t->node->env, &r.timer) != 0) {
+        return WEIR_ENOMEM;
+    }
+    r.timer.data = &r;
+    memcpy(r.channel, t->channel, sizeof(r.channel));
+    r.playout = (struct playout){.node = t->node, .zones = all->zones, .channel = r.channel};
+    map_add(&all->running, &r.link, map_hash_text(r.channel));
+
+    const int rc = play(&r);
+
+    map_remove(&all->running, &r.link);
+    env_timer_close(&r.timer);
+    disconnect(&r);
+    return rc;
 }
 
 const struct task_work rerun_work = {.kind = TASK_RERUN,
                                      .order = TASK_BY_SLOTS,
                                      .running_max = RUNNING_MAX,
                                      .writes_outside = true,
-                                     .state_size = sizeof(struct rerun),
                                      .load = rerun_agendas_load,
                                      .wanted = is_wanted,
                                      .must_wait = must_wait,
-                                     .start = start,
-                                     .cleanup = cleanup};
+                                     .run = run};
