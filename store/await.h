@@ -1,6 +1,6 @@
 /* Operations of the store that a fiber waits for (base/fiber/fiber.h). Each returns the refusal or
- * the status of its function in store/store.h. A cancelled fiber gets WEIR_ECLOSED, and begins none.
- * One that is under way can't be interrupted, and keeps its result. Loop thread. */
+ * the status of its function in store/store.h. A cancelled fiber gets WEIR_ECLOSED, and begins
+ * none. One that is under way can't be interrupted, and keeps its result. Loop thread. */
 #ifndef STORE_AWAIT_H
 #define STORE_AWAIT_H
 
