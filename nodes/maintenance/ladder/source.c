@@ -35,13 +35,7 @@ static int send_body(const struct ladder_source *s, const struct http_body *body
     } else {
         put_segment(&frames, s->segment, body);
     }
-    return converter_send(s->task, &frames);
-}
-
-static void on_read(void *data, int status, struct http_body *body)
-{
-    const struct ladder_source *s = data;
-    converter_resume(s->task, status == 0 ? send_body(s, body) : status);
+    return converter_send(s->converter, &frames);
 }
 
 static bool needs_description(const struct ladder_source *s, const struct lifecycle_segment *next)
@@ -53,12 +47,21 @@ static bool needs_description(const struct ladder_source *s, const struct lifecy
            (next->discontinuity || next->init != s->init || next->msn != s->segment.msn + 1);
 }
 
-static int read_next(void *data, const struct lifecycle_segment *next)
+struct source_read {
+    struct ladder_source *source;
+    struct store_wait wait;
+};
+
+static int start_read(void *data, const struct lifecycle_segment *next)
 {
-    struct ladder_source *s = data;
-    const struct task *t = s->task;
-    const struct reader reader = {
-        .node = t->node, .once = true, .cb = on_read, .data = s, .channel = t->channel};
+    struct source_read *reading = data;
+    struct ladder_source *s = reading->source;
+    const struct task *t = s->converter->task;
+    const struct reader reader = {.node = t->node,
+                                  .once = true,
+                                  .cb = store_wait_on_read,
+                                  .data = &reading->wait,
+                                  .channel = t->channel};
     s->is_reading_init = needs_description(s, next);
     if (s->is_reading_init) {
         struct lifecycle_object init;
@@ -76,9 +79,28 @@ static int read_next(void *data, const struct lifecycle_segment *next)
     return reading_segment(&reader, next, NULL);
 }
 
+/* Sends the segment, or the init segment that must come before it. */
+static int read_and_send(struct ladder_source *s, uint64_t msn)
+{
+    const struct task *t = s->converter->task;
+    struct source_read reading = {.source = s};
+    if (store_wait_begin(&reading.wait) != 0) {
+        return WEIR_ECLOSED;
+    }
+    const int started =
+        lifecycle_segment(t->node->views, t->channel, t->id, 0, msn, start_read, &reading);
+    int rc = store_wait_end(&reading.wait, started);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = send_body(s, reading.wait.body);
+    http_body_unref(reading.wait.body);
+    return rc;
+}
+
 int ladder_source_send_next(struct ladder_source *s)
 {
-    struct task *t = s->task;
+    const struct task *t = s->converter->task;
     struct recording r;
     struct recording_span rest = s->rest, kept;
     int rc = recording_open_listed(t->node->views, t->channel, t->id, &r);
@@ -88,12 +110,10 @@ int ladder_source_send_next(struct ladder_source *s)
     const bool has_more = recording_next_kept(&r, &rest, &kept);
     recording_close(&r);
     if (has_more) {
-        return lifecycle_segment(t->node->views, t->channel, t->id, 0, (uint64_t)kept.from.msn,
-                                 read_next, s);
+        return read_and_send(s, (uint64_t)kept.from.msn);
     }
     struct bytes end;
     bytes_init(&end, WIRE_PAYLOAD_MAX);
     wire_put_empty(&end, WIRE_END);
-    rc = converter_send(t, &end);
-    return rc == 0 ? CONVERTER_HANDLED : rc;
+    return converter_send(s->converter, &end);
 }

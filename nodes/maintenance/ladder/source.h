@@ -8,7 +8,7 @@
 
 /* The owner sets the first three members, and zeroes the others. */
 struct ladder_source {
-    struct task *task;
+    struct converter *converter;
     struct recording_span rest; /* only its numbers count */
     struct wire_rendition description;
     bool has_described, is_reading_init;
@@ -17,7 +17,7 @@ struct ladder_source {
     struct wire_part segment;
 };
 
-/* Handles a READ. */
+/* Handles a READ. Waits for the store. */
 int ladder_source_send_next(struct ladder_source *s);
 
 #endif

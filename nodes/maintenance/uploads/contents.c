@@ -7,7 +7,6 @@
 
 #include "base/logging.h"
 #include "base/text/utf8.h"
-#include "nodes/maintenance/uploads/conversion.h"
 #include "nodes/site/budget/storage.h"
 #include "proto/messages.h"
 #include "views/accounts/accounts.h"
@@ -23,20 +22,13 @@
 static_assert((int)FILE_LOSS_KINDS == (int)UPLOAD_LOSS_KINDS, "both number the kinds alike");
 static_assert(FILE_AUDIO_TRACKS_MAX <= UPLOAD_TRACKS_MAX, "the fold accepts each track");
 
-void contents_init(struct contents *c, const struct upload *upload, task_step_cb stored)
+void contents_init(struct contents *c, struct task *t, const struct upload *upload)
 {
-    *c =
-        (struct contents){.upload = upload, .stored = stored, .noted_losses = upload->noted_losses};
-    bytes_init(&c->cues, CUE_FILE_BYTES_MAX);
+    *c = (struct contents){.task = t, .upload = upload, .noted_losses = upload->noted_losses};
     for (unsigned kind = 0; kind < UPLOAD_LOSS_KINDS; kind++) {
         const struct upload_loss *loss = &upload->losses[kind];
         c->losses.of[kind] = (struct file_loss){loss->amount, loss->from_ms, loss->to_ms};
     }
-}
-
-void contents_close(struct contents *c)
-{
-    bytes_close(&c->cues);
 }
 
 static bool can_store(const struct task *t)
@@ -44,18 +36,25 @@ static bool can_store(const struct task *t)
     return views_support(t->node->views, VIEW_LIFECYCLE, t->channel, UPLOAD_CONTENTS_RULES);
 }
 
-static void write_record(struct task *t, Weir__UploadMedia *m, task_step_cb next)
+static int write_record(struct task *t, enum view_topic topic, const char *name,
+                        const ProtobufCMessage *message)
+{
+    const int rc = task_write(t, topic, name, message);
+    return rc != 0 ? rc : CONTENTS_WRITTEN;
+}
+
+static int write_media(struct task *t, Weir__UploadMedia *m)
 {
     m->id = t->id;
     m->epoch = t->epoch;
-    task_write(t, VIEW_LIFECYCLE, t->channel, &m->base, next);
+    return write_record(t, VIEW_LIFECYCLE, t->channel, &m->base);
 }
 
 /* --- Until an upgrade is finalized --- */
 
-static int note_losses(struct task *t, uint32_t kinds)
+static int note_losses(struct contents *c, uint32_t kinds)
 {
-    struct contents *c = conversion_contents(t);
+    struct task *t = c->task;
     struct loss_note note;
     if (can_store(t) || (kinds & ~c->noted_losses) == 0) {
         return 0;
@@ -63,13 +62,12 @@ static int note_losses(struct task *t, uint32_t kinds)
     c->noted_losses |= kinds;
     log_warn("upload_incomplete", "channel=%s upload=%016" PRIx64, t->channel, t->id);
     loss_note_init(&note, t->channel, t->id, kinds);
-    task_write(t, VIEW_LIFECYCLE, t->channel, &note.record.base, c->stored);
-    return 1;
+    return write_record(t, VIEW_LIFECYCLE, t->channel, &note.record.base);
 }
 
-int contents_note_loss(struct task *t, enum upload_loss_kind kind)
+int contents_note_loss(struct contents *c, enum upload_loss_kind kind)
 {
-    return note_losses(t, 1U << kind);
+    return note_losses(c, 1U << kind);
 }
 
 static uint32_t kinds_of(const struct file_losses *losses)
@@ -82,9 +80,9 @@ static uint32_t kinds_of(const struct file_losses *losses)
 }
 
 /* Only those that the recording would have got after the finalization. */
-static int note_dropped_tags(struct task *t, const struct wire_frame *f)
+static int note_dropped_tags(struct contents *c, const struct wire_frame *f)
 {
-    const struct upload *u = conversion_contents(t)->upload;
+    const struct upload *u = c->upload;
     struct upload_metadata given;
     struct file_tags found;
     uint32_t kinds = 0;
@@ -99,25 +97,24 @@ static int note_dropped_tags(struct task *t, const struct wire_frame *f)
     if (found.date_ms != 0 && recording_date_valid(found.date_ms, u->created_ms)) {
         kinds |= 1U << LOSS_NOTE_DATE;
     }
-    return note_losses(t, kinds);
+    return note_losses(c, kinds);
 }
 
-static int note_dropped(struct task *t, const struct wire_frame *f)
+static int note_dropped(struct contents *c, const struct wire_frame *f)
 {
     if (f->type == FILE_TAGS) {
-        return note_dropped_tags(t, f);
+        return note_dropped_tags(c, f);
     }
     if (f->type == FILE_CHAPTER) {
-        return contents_note_loss(t, UPLOAD_LOSS_CHAPTERS);
+        return contents_note_loss(c, UPLOAD_LOSS_CHAPTERS);
     }
-    return f->type == FILE_SUBTITLES ? contents_note_loss(t, UPLOAD_LOSS_SUBTITLE_TRACKS) : 0;
+    return f->type == FILE_SUBTITLES ? contents_note_loss(c, UPLOAD_LOSS_SUBTITLE_TRACKS) : 0;
 }
 
 /* --- Tags, audio tracks and chapters --- */
 
-static int take_tags(struct task *t, const struct wire_frame *f)
+static int take_tags(const struct contents *c, const struct wire_frame *f)
 {
-    const struct contents *c = conversion_contents(t);
     Weir__UploadMedia m = WEIR__UPLOAD_MEDIA__INIT;
     Weir__UploadTags tags = WEIR__UPLOAD_TAGS__INIT;
     char title[LIFECYCLE_TITLE_MAX + 1];
@@ -128,13 +125,11 @@ static int take_tags(struct task *t, const struct wire_frame *f)
     tags.title = utf8_printable(title, sizeof(title), found.title, strlen(found.title));
     tags.date_ms = found.date_ms;
     m.tags = &tags;
-    write_record(t, &m, c->stored);
-    return 1;
+    return write_media(c->task, &m);
 }
 
-static int take_audio_track(struct task *t, const struct wire_frame *f)
+static int take_audio_track(struct contents *c, const struct wire_frame *f)
 {
-    struct contents *c = conversion_contents(t);
     Weir__UploadMedia m = WEIR__UPLOAD_MEDIA__INIT;
     Weir__UploadAudioTrack track = WEIR__UPLOAD_AUDIO_TRACK__INIT;
     char title[UPLOAD_TRACK_TITLE_MAX + 1];
@@ -149,13 +144,11 @@ static int take_audio_track(struct task *t, const struct wire_frame *f)
     track.language = message_text(found.language);
     track.title = utf8_printable(title, sizeof(title), found.title, strlen(found.title));
     m.audio_track = &track;
-    write_record(t, &m, c->stored);
-    return 1;
+    return write_media(c->task, &m);
 }
 
-static int take_chapter(struct task *t, const struct wire_frame *f)
+static int take_chapter(const struct contents *c, const struct wire_frame *f)
 {
-    const struct contents *c = conversion_contents(t);
     Weir__UploadMedia m = WEIR__UPLOAD_MEDIA__INIT;
     Weir__Chapter chapter = WEIR__CHAPTER__INIT;
     char title[LIFECYCLE_TITLE_MAX + 1];
@@ -166,46 +159,21 @@ static int take_chapter(struct task *t, const struct wire_frame *f)
     chapter.at_ms = found.start_ms;
     chapter.title = utf8_printable(title, sizeof(title), found.title, strlen(found.title));
     m.chapter = &chapter;
-    write_record(t, &m, c->stored);
-    return 1;
+    return write_media(c->task, &m);
 }
 
 /* --- Subtitles --- */
 
-/* Follows the charge, and each piece. Refused subtitles are a loss, and the conversion goes on. */
-static void write_next_piece(struct task *t)
-{
-    struct contents *c = conversion_contents(t);
-    Weir__UploadMedia m = WEIR__UPLOAD_MEDIA__INIT;
-    if (t->write_verdict == VERDICT_LIMIT || t->write_verdict == VERDICT_TOO_SHORT) {
-        c->n_dropped_subtitles++;
-        c->piece.more = false;
-        t->write_verdict = VERDICT_OK;
-    }
-    if (t->write_verdict != VERDICT_OK || !c->piece.more) {
-        c->stored(t);
-        return;
-    }
-    Weir__CaptionTrack piece = c->piece;
-    const size_t at = (size_t)c->piece.piece++ * CAPTION_PIECE_BYTES;
-    assert(at < c->cues.len);
-    piece.cues =
-        (ProtobufCBinaryData){MIN(c->cues.len - at, CAPTION_PIECE_BYTES), c->cues.data + at};
-    piece.more = c->piece.more = at + piece.cues.len < c->cues.len;
-    m.captions = &piece;
-    write_record(t, &m, write_next_piece);
-}
-
 /* They count against the same weekly allowance as files with captions. */
-static int charge_subtitles(struct task *t, int64_t room_bytes)
+static int charge_subtitles(struct task *t, size_t n_bytes, int64_t room_bytes)
 {
-    const struct contents *c = conversion_contents(t);
     struct account_channel channel;
     struct storage_subject subject;
     int rc = accounts_channel(t->node->views, t->channel, &channel);
-    if (rc == 0) {
-        rc = storage_subject_of(t->node->views, channel.owner, &subject);
+    if (rc != 0) {
+        return rc;
     }
+    rc = storage_subject_of(t->node->views, channel.owner, &subject);
     if (rc != 0) {
         return rc;
     }
@@ -214,53 +182,79 @@ static int charge_subtitles(struct task *t, int64_t room_bytes)
     }
     const int64_t bytes_max =
         storage_log_allowance(t->node, t->channel, storage_logged(t->node, &subject) + room_bytes);
-    const Weir__Reservation m =
-        storage_log_record(t->node, &subject, (int64_t)c->cues.len, bytes_max);
-    task_write(t, VIEW_ACCOUNTS, m.subject, &m.base, write_next_piece);
-    return 1;
+    const Weir__Reservation m = storage_log_record(t->node, &subject, (int64_t)n_bytes, bytes_max);
+    return write_record(t, VIEW_ACCOUNTS, m.subject, &m.base);
 }
 
-static int take_subtitles(struct task *t, const struct wire_frame *f, int64_t room_bytes)
+/* Stops at the first record that is refused. */
+static int write_subtitles(struct task *t, char *language, const struct bytes *cues,
+                           int64_t room_bytes)
 {
-    struct contents *c = conversion_contents(t);
+    Weir__UploadMedia m = WEIR__UPLOAD_MEDIA__INIT;
+    Weir__CaptionTrack piece = WEIR__CAPTION_TRACK__INIT;
+    m.captions = &piece;
+    piece.language = language;
+    piece.upload = (uint64_t)t->epoch;
+    piece.more = true;
+    int rc = charge_subtitles(t, cues->len, room_bytes);
+    for (; rc == CONTENTS_WRITTEN && t->write_verdict == VERDICT_OK && piece.more; piece.piece++) {
+        const size_t at = (size_t)piece.piece * CAPTION_PIECE_BYTES;
+        assert(at < cues->len);
+        piece.cues =
+            (ProtobufCBinaryData){MIN(cues->len - at, CAPTION_PIECE_BYTES), cues->data + at};
+        piece.more = at + piece.cues.len < cues->len;
+        rc = write_media(t, &m);
+    }
+    return rc;
+}
+
+/* Refused subtitles are a loss, and the conversion goes on. */
+static int take_subtitles(struct contents *c, const struct wire_frame *f, int64_t room_bytes)
+{
+    struct task *t = c->task;
     struct file_subtitles found;
+    char language[CUE_LANGUAGE_MAX + 1];
+    struct bytes cues;
     if (file_get_subtitles(f, &found) != 0) {
         return WEIR_EPROTO;
     }
-    text_copy(c->language, sizeof(c->language), found.language);
-    bytes_reset(&c->cues);
-    bytes_put(&c->cues, found.cues, found.len);
-    weir__caption_track__init(&c->piece);
-    c->piece.language = c->language;
-    c->piece.upload = (uint64_t)t->epoch;
-    c->piece.more = true;
-    return bytes_error(&c->cues) != 0 ? bytes_error(&c->cues) : charge_subtitles(t, room_bytes);
+    text_copy(language, sizeof(language), found.language);
+    bytes_init(&cues, CUE_FILE_BYTES_MAX);
+    bytes_put(&cues, found.cues, found.len);
+    const int rc = bytes_error(&cues) != 0 ? bytes_error(&cues)
+                                           : write_subtitles(t, language, &cues, room_bytes);
+    bytes_close(&cues);
+    if (rc == CONTENTS_WRITTEN &&
+        (t->write_verdict == VERDICT_LIMIT || t->write_verdict == VERDICT_TOO_SHORT)) {
+        c->n_dropped_subtitles++;
+        t->write_verdict = VERDICT_OK;
+    }
+    return rc;
 }
 
-int contents_take(struct task *t, const struct wire_frame *f, int64_t room_bytes)
+int contents_take(struct contents *c, const struct wire_frame *f, int64_t room_bytes)
 {
-    struct contents *c = conversion_contents(t);
     if (f->type == FILE_LOSSES) {
         c->has_unstored_losses = true;
         int rc = file_get_losses(f, &c->losses);
-        return rc == 0 ? note_losses(t, kinds_of(&c->losses)) : rc;
+        return rc == 0 ? note_losses(c, kinds_of(&c->losses)) : rc;
     }
     if (++c->n_records > RECORDS_MAX) {
         return WEIR_EPROTO;
     }
-    if (!can_store(t)) {
-        return note_dropped(t, f);
+    if (!can_store(c->task)) {
+        return note_dropped(c, f);
     }
     switch (f->type) {
     case FILE_TAGS:
-        return take_tags(t, f);
+        return take_tags(c, f);
     case FILE_AUDIO_TRACK:
-        return take_audio_track(t, f);
+        return take_audio_track(c, f);
     case FILE_CHAPTER:
-        return take_chapter(t, f);
+        return take_chapter(c, f);
     default:
         assert(f->type == FILE_SUBTITLES);
-        return take_subtitles(t, f, room_bytes);
+        return take_subtitles(c, f, room_bytes);
     }
 }
 
@@ -284,21 +278,19 @@ static size_t list_losses(struct contents *c, const struct file_losses *losses)
     return n;
 }
 
-void contents_complete_part(struct task *t, Weir__UploadMedia *m)
+void contents_complete_part(struct contents *c, Weir__UploadMedia *m)
 {
-    struct contents *c = conversion_contents(t);
-    if (c->has_unstored_losses && can_store(t)) {
+    if (c->has_unstored_losses && can_store(c->task)) {
         m->n_losses = list_losses(c, &c->losses);
         m->losses = c->loss_list;
         c->has_unstored_losses = false;
     }
 }
 
-void contents_complete_end(struct task *t, Weir__UploadEnd *m)
+void contents_complete_end(struct contents *c, Weir__UploadEnd *m)
 {
-    struct contents *c = conversion_contents(t);
     struct file_losses losses = c->losses;
-    if (!can_store(t)) {
+    if (!can_store(c->task)) {
         return;
     }
     losses.of[FILE_LOSS_SUBTITLE_TRACKS].amount += c->n_dropped_subtitles;

@@ -19,120 +19,135 @@
 #define AT_ONCE        2   /* so that one account never has all places */
 #define PART_TICKS_MAX (60 * FILE_HZ)
 
+/* Why the conversion stops, beside errors. 0: it goes on. */
+enum { STOP_COMPLETE = 1, STOP_REFUSED, STOP_TURN_OVER };
+
 struct conversion {
+    struct task *task;
     struct converter converter;
     struct contents contents;
     struct upload upload;
     struct file_plan plan; /* ticks 0: it has not come */
     int64_t done_ticks;
     uint64_t thumbnail_msn; /* the least of the next one */
-    bool is_complete;       /* only the last check is left */
     bool drops_original;
-    uint64_t piece_offset;
-    const char *warning, *warning_message; /* static; "": none */
-    /* What is being stored. */
-    struct wire_rendition rendition;
-    Weir__RenditionStart start;
-    Weir__PartCommitted part;
-    Weir__Thumbnail thumbnail;
-    Weir__UploadMedia record;
+    const char *reason, *message; /* of a refusal or a warning; "": none */
+    /* These two may hold those texts. */
+    struct file_refusal refusal;
+    char quota_message[UPLOAD_MESSAGE_MAX + 1];
 };
-
-struct contents *conversion_contents(const struct task *t)
-{
-    struct conversion *c = t->state;
-    return &c->contents;
-}
 
 /* --- Ends --- */
 
-static void on_ended(struct task *t)
+static Weir__UploadEnd end_of(const struct task *t, enum upload_ending how, const char *reason,
+                              const char *message)
 {
-    task_end(t, t->write_verdict == VERDICT_OK ? 0 : WEIR_EFENCED);
-}
-
-void upload_task_end(struct task *t, enum upload_ending how, const char *reason,
-                     const char *message)
-{
-    static const char *const results[] = {[UPLOAD_EXPIRED] = "expired",
-                                          [UPLOAD_CONVERTED] = "converted",
-                                          [UPLOAD_UNUSABLE] = "refused"};
     Weir__UploadEnd m = WEIR__UPLOAD_END__INIT;
     m.id = t->id;
     m.how = how;
     m.epoch = t->epoch;
     m.reason = message_text(reason);
     m.message = message_text(message);
-    if (how == UPLOAD_CONVERTED) {
-        const struct conversion *c = t->state;
-        m.drops_original = c->drops_original;
-        contents_complete_end(t, &m);
-    }
+    return m;
+}
+
+static int write_end(struct task *t, const Weir__UploadEnd *m)
+{
+    static const char *const results[] = {[UPLOAD_EXPIRED] = "expired",
+                                          [UPLOAD_CONVERTED] = "converted",
+                                          [UPLOAD_UNUSABLE] = "refused"};
     log_info("upload_ended", "channel=%s upload=%016" PRIx64 " result=%s reason=" LOG_Q, t->channel,
-             t->id, results[how], message);
-    task_write(t, VIEW_LIFECYCLE, t->channel, &m.base, on_ended);
+             t->id, results[m->how], m->message);
+    const int rc = task_write(t, VIEW_LIFECYCLE, t->channel, &m->base);
+    if (rc != 0) {
+        return rc;
+    }
+    return t->write_verdict == VERDICT_OK ? 0 : WEIR_EFENCED;
 }
 
-static void refuse(struct task *t, const char *reason, const char *message)
+int upload_task_end(struct task *t, enum upload_ending how, const char *reason, const char *message)
 {
-    struct conversion *c = t->state;
-    child_stop(&c->converter.child);
-    upload_task_end(t, UPLOAD_UNUSABLE, reason, message);
+    const Weir__UploadEnd m = end_of(t, how, reason, message);
+    return write_end(t, &m);
 }
 
-static void on_crash_counted(struct task *t)
+static int end_converted(struct conversion *c)
 {
-    task_end(t, WEIR_EPROTO);
+    Weir__UploadEnd m = end_of(c->task, UPLOAD_CONVERTED, c->reason, c->message);
+    m.drops_original = c->drops_original;
+    contents_complete_end(&c->contents, &m);
+    return write_end(c->task, &m);
 }
 
-static void count_crash(struct task *t)
+/* Borrows the texts until the end of the run. */
+static int refuse(struct conversion *c, const char *reason, const char *message)
 {
-    Weir__UploadEnd m = WEIR__UPLOAD_END__INIT;
-    m.id = t->id;
-    m.how = UPLOAD_CRASHED;
-    m.epoch = t->epoch;
-    task_write(t, VIEW_LIFECYCLE, t->channel, &m.base, on_crash_counted);
+    c->reason = reason;
+    c->message = message;
+    return STOP_REFUSED;
 }
 
-static void on_failed(struct task *t, int status)
+static int count_crash(struct task *t)
 {
-    const struct conversion *c = t->state;
+    const Weir__UploadEnd m = end_of(t, UPLOAD_CRASHED, "", "");
+    const int rc = task_write(t, VIEW_LIFECYCLE, t->channel, &m.base);
+    return rc != 0 ? rc : WEIR_EPROTO;
+}
+
+/* Refuses the upload after too many failures. Returns the result of the run. */
+static int handle_failure(const struct conversion *c, int status)
+{
+    struct task *t = c->task;
+    if (converter_is_dismissed(status)) {
+        return WEIR_ECLOSED;
+    }
     log_warn("upload_interrupted", "channel=%s upload=%016" PRIx64 " error=" LOG_Q, t->channel,
              t->id, status == WEIR_EPROTO ? "the converter has failed" : error_name(status));
     if (status == WEIR_EPROTO && c->upload.n_crashes >= CRASHES_MAX) {
-        refuse(t, "damaged", "the conversion of this file fails again and again");
-    } else if (status == WEIR_EPROTO) {
-        count_crash(t);
-    } else if (t->stored.failures >= FAILURES_MAX && status == WEIR_ENOMEM) {
-        refuse(t, "storage", "the site has too little memory to convert the file");
-    } else if (t->stored.failures >= FAILURES_MAX) {
-        refuse(t, "storage", "the site can't read the file or store the recording");
-    } else {
-        task_end(t, status);
+        return upload_task_end(t, UPLOAD_UNUSABLE, "damaged",
+                               "the conversion of this file fails again and again");
     }
+    if (status == WEIR_EPROTO) {
+        return count_crash(t);
+    }
+    if (t->stored.failures < FAILURES_MAX) {
+        return status;
+    }
+    const char *message = status == WEIR_ENOMEM
+                              ? "the site has too little memory to convert the file"
+                              : "the site can't read the file or store the recording";
+    return upload_task_end(t, UPLOAD_UNUSABLE, "storage", message);
 }
 
 /* --- Reads --- */
 
-static void on_piece(void *data, int status, struct http_body *body)
+static int send_piece(struct conversion *c, const struct upload_piece *piece)
 {
-    struct task *t = data;
-    struct conversion *c = t->state;
-    if (status == 0) {
-        struct bytes frame;
-        bytes_init(&frame, WIRE_HEADER_SIZE + WIRE_PAYLOAD_MAX);
-        file_put_range(&frame, FILE_PIECE,
-                       &(struct file_range){c->piece_offset, body->data, body->len});
-        status = converter_send(t, &frame);
+    const struct task *t = c->task;
+    struct store_wait wait;
+    const struct reader reader = {.node = t->node,
+                                  .once = true,
+                                  .cb = store_wait_on_read,
+                                  .data = &wait,
+                                  .channel = t->channel};
+    struct bytes frame;
+    if (store_wait_begin(&wait) != 0) {
+        return WEIR_ECLOSED;
     }
-    converter_resume(t, status);
+    const int rc = store_wait_end(&wait, reading_object(&reader, &piece->object));
+    if (rc != 0) {
+        return rc;
+    }
+    bytes_init(&frame, WIRE_HEADER_SIZE + WIRE_PAYLOAD_MAX);
+    file_put_range(&frame, FILE_PIECE,
+                   &(struct file_range){piece->offset, wait.body->data, wait.body->len});
+    http_body_unref(wait.body);
+    return converter_send(&c->converter, &frame);
 }
 
-static int on_read_request(struct task *t, const struct wire_frame *f)
+static int serve_read(struct conversion *c, const struct wire_frame *f)
 {
-    struct conversion *c = t->state;
-    const struct reader reader = {
-        .node = t->node, .once = true, .cb = on_piece, .data = t, .channel = t->channel};
+    const struct task *t = c->task;
     struct file_range wanted;
     struct upload_piece piece;
     if (file_get_range(f, &wanted) != 0 || wanted.offset >= c->upload.length) {
@@ -140,194 +155,214 @@ static int on_read_request(struct task *t, const struct wire_frame *f)
     }
     int rc = upload_piece_at(t->node->views, t->channel, c->upload.file_id, wanted.offset, &piece);
     if (rc == WEIR_ENOTFOUND && c->upload.file_id != t->id) {
-        refuse(t, "original", "the original file was erased during this conversion");
-        return CONVERTER_WAITS;
+        return refuse(c, "original", "the original file was erased during this conversion");
     }
-    if (rc != 0) {
-        return rc;
-    }
-    c->piece_offset = piece.offset;
-    return reading_object(&reader, &piece.object);
+    return rc != 0 ? rc : send_piece(c, &piece);
 }
 
 /* --- Room --- */
 
-static void on_measured(struct task *t, const struct storage_report *report)
+static int check_room(struct conversion *c, const struct storage_report *report)
 {
-    struct conversion *c = t->state;
     const struct storage_room room = storage_room(report);
-    if (room.bytes < 0) {
-        char message[UPLOAD_MESSAGE_MAX + 1];
-        (void)snprintf(message, sizeof(message),
-                       "with its qualities, the recording exceeds the storage of %s",
-                       storage_limit_name(room.limit));
-        refuse(t, "quota", message);
-    } else if (!c->is_complete) {
-        converter_resume(t, 0);
-    } else if (report->is_incomplete && report->site_max != STORAGE_UNLIMITED &&
-               views_support(t->node->views, VIEW_LIFECYCLE, t->channel, VIEW_RULES_15)) {
-        converter_fail(t, WEIR_EUNAVAILABLE); /* below that level, a node may be too old to reply */
-    } else {
-        c->drops_original =
-            !storage_fits_original(report, (int64_t)c->upload.length) &&
-            views_support(t->node->views, VIEW_LIFECYCLE, t->channel, UPLOAD_ALLOWANCE_RULES);
-        upload_task_end(t, UPLOAD_CONVERTED, c->warning, c->warning_message);
+    if (room.bytes >= 0) {
+        return 0;
     }
+    (void)snprintf(c->quota_message, sizeof(c->quota_message),
+                   "with its qualities, the recording exceeds the storage of %s",
+                   storage_limit_name(room.limit));
+    return refuse(c, "quota", c->quota_message);
+}
+
+static int check_after_record(struct conversion *c)
+{
+    struct storage_report report;
+    const int rc = converter_check_verdict(&c->converter);
+    if (rc != 0) {
+        return rc;
+    }
+    return converter_measure_if_due(&c->converter, &report) ? check_room(c, &report) : 0;
+}
+
+/* STOP_COMPLETE: the whole recording fits. */
+static int check_final_room(struct conversion *c)
+{
+    const struct task *t = c->task;
+    struct storage_report report;
+    int rc = converter_measure(&c->converter, &report);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = check_room(c, &report);
+    if (rc != 0) {
+        return rc;
+    }
+    if (report.is_incomplete && report.site_max != STORAGE_UNLIMITED &&
+        views_support(t->node->views, VIEW_LIFECYCLE, t->channel, VIEW_RULES_15)) {
+        return WEIR_EUNAVAILABLE; /* below that level, a node may be too old to reply */
+    }
+    c->drops_original =
+        !storage_fits_original(&report, (int64_t)c->upload.length) &&
+        views_support(t->node->views, VIEW_LIFECYCLE, t->channel, UPLOAD_ALLOWANCE_RULES);
+    return STOP_COMPLETE;
 }
 
 /* --- Output --- */
 
-static void commit(struct task *t, char **nodes, unsigned n)
+static int commit(struct conversion *c, Weir__UploadMedia *record)
 {
-    struct conversion *c = t->state;
-    c->start.init_nodes = c->part.nodes = c->thumbnail.nodes = nodes;
-    c->start.n_init_nodes = c->part.n_nodes = c->thumbnail.n_nodes = n;
-    c->record.id = t->id;
-    task_write(t, VIEW_LIFECYCLE, t->channel, &c->record.base, converter_committed);
-    c->start.init_nodes = c->part.nodes = c->thumbnail.nodes = NULL;
-    weir__upload_media__init(&c->record);
+    struct task *t = c->task;
+    record->id = t->id;
+    const int rc = task_write(t, VIEW_LIFECYCLE, t->channel, &record->base);
+    return rc != 0 ? rc : check_after_record(c);
 }
 
-static int on_plan(struct conversion *c, const struct wire_frame *f)
+static int take_plan(struct conversion *c, const struct wire_frame *f)
 {
     if (c->plan.ticks != 0 || file_get_plan(f, &c->plan) != 0) {
         return WEIR_EPROTO;
     }
     text_copy(c->plan.renditions.names[0], WIRE_NAME_SIZE, "source");
-    return CONVERTER_HANDLED;
+    return 0;
 }
 
-static int on_rendition(struct task *t, const struct wire_frame *f)
+static int take_rendition(struct conversion *c, const struct wire_frame *f)
 {
-    struct conversion *c = t->state;
-    struct wire_rendition *m = &c->rendition;
-    if (wire_get_rendition(f, m) != 0 || m->paused) {
+    Weir__UploadMedia record = WEIR__UPLOAD_MEDIA__INIT;
+    struct wire_rendition m;
+    struct store_holders holders;
+    if (wire_get_rendition(f, &m) != 0 || m.paused) {
         return WEIR_EPROTO;
     }
-    c->start = worker_output_start(&c->converter.output, m, c->plan.renditions.names[m->rendition]);
-    c->start.part_target_ms = m->target_duration_ms;
-    c->record.start = &c->start;
-    return converter_store(t, m->init, m->init_len);
+    Weir__RenditionStart start =
+        worker_output_start(&c->converter.output, &m, c->plan.renditions.names[m.rendition]);
+    start.part_target_ms = m.target_duration_ms;
+    const int rc = converter_store(&c->converter, m.init, m.init_len, &holders);
+    if (rc != 0) {
+        return rc;
+    }
+    start.init_nodes = holders.nodes;
+    start.n_init_nodes = holders.n;
+    record.start = &start;
+    return commit(c, &record);
 }
 
-static int on_part(struct task *t, const struct wire_frame *f)
+static int take_part(struct conversion *c, const struct wire_frame *f)
 {
-    struct conversion *c = t->state;
+    Weir__UploadMedia record = WEIR__UPLOAD_MEDIA__INIT;
     struct wire_part m;
+    struct store_holders holders;
     if (wire_get_part(f, &m) != 0 || m.n_ranges != 0 || m.part != 0 || !m.last || m.start < 0 ||
         m.start > c->plan.ticks || m.duration > PART_TICKS_MAX) {
         return WEIR_EPROTO;
     }
-    if (converter_ends_turn(t)) {
-        log_info("upload_paused", "channel=%s upload=%016" PRIx64, t->channel, t->id);
-        return CONVERTER_YIELDS;
+    if (converter_ends_turn(&c->converter)) {
+        log_info("upload_paused", "channel=%s upload=%016" PRIx64, c->task->channel, c->task->id);
+        return STOP_TURN_OVER;
     }
     c->done_ticks = MAX(c->done_ticks, m.start + m.duration);
-    c->part =
+    Weir__PartCommitted part =
         worker_output_part(&c->converter.output, &m, c->plan.renditions.names[m.rendition], m.data);
-    c->part.wall_ms = c->upload.created_ms + c->part.start_us / 1000;
-    c->record.part = &c->part;
-    contents_complete_part(t, &c->record);
-    return converter_store(t, m.data, m.len);
+    part.wall_ms = c->upload.created_ms + part.start_us / 1000;
+    contents_complete_part(&c->contents, &record);
+    const int rc = converter_store(&c->converter, m.data, m.len, &holders);
+    if (rc != 0) {
+        return rc;
+    }
+    part.nodes = holders.nodes;
+    part.n_nodes = holders.n;
+    record.part = &part;
+    return commit(c, &record);
 }
 
-static int on_thumbnail(struct task *t, const struct wire_frame *f)
+static int take_thumbnail(struct conversion *c, const struct wire_frame *f)
 {
-    struct conversion *c = t->state;
+    Weir__UploadMedia record = WEIR__UPLOAD_MEDIA__INIT;
     struct wire_thumbnail m;
+    struct store_holders holders;
     if (wire_get_thumbnail(f, &m) != 0) {
         return WEIR_EPROTO;
     }
     if (m.msn < c->thumbnail_msn) {
-        return CONVERTER_HANDLED;
+        return 0;
     }
     c->thumbnail_msn = m.msn + 1;
-    c->thumbnail = worker_output_thumbnail(&c->converter.output, &m);
-    c->record.thumbnail = &c->thumbnail;
-    return converter_store(t, m.data, m.len);
+    Weir__Thumbnail thumbnail = worker_output_thumbnail(&c->converter.output, &m);
+    const int rc = converter_store(&c->converter, m.data, m.len, &holders);
+    if (rc != 0) {
+        return rc;
+    }
+    thumbnail.nodes = holders.nodes;
+    thumbnail.n_nodes = holders.n;
+    record.thumbnail = &thumbnail;
+    return commit(c, &record);
 }
 
-static int on_refusal(struct task *t, const struct wire_frame *f)
+static int take_refusal(struct conversion *c, const struct wire_frame *f)
 {
-    struct file_refusal m;
-    if (file_get_refusal(f, &m) != 0) {
+    if (file_get_refusal(f, &c->refusal) != 0) {
         return WEIR_EPROTO;
     }
-    refuse(t, m.reason, m.message);
-    return CONVERTER_WAITS;
+    return refuse(c, c->refusal.reason, c->refusal.message);
 }
 
-static int on_warning(struct task *t, const struct wire_frame *f)
+static int take_warning(struct conversion *c, const struct wire_frame *f)
 {
-    struct conversion *c = t->state;
     int rc = 0;
     struct wire_text m;
     if (wire_get_text(f, &m) != 0) {
         return WEIR_EPROTO;
     }
     if (m.code == WIRE_WARN_AUDIO_DISABLED) {
-        c->warning = "audio_disabled";
-        c->warning_message = "the file's audio track is disabled, so the recording has no audio";
-        rc = contents_note_loss(t, UPLOAD_LOSS_AUDIO_TRACKS);
+        c->reason = "audio_disabled";
+        c->message = "the file's audio track is disabled, so the recording has no audio";
+        rc = contents_note_loss(&c->contents, UPLOAD_LOSS_AUDIO_TRACKS);
     } else if (m.code == WIRE_WARN_VIDEO_DISABLED) {
-        c->warning = "video_disabled";
-        c->warning_message = "the file's video track is disabled, so the recording has only audio";
-        rc = contents_note_loss(t, UPLOAD_LOSS_VIDEO_TRACKS);
+        c->reason = "video_disabled";
+        c->message = "the file's video track is disabled, so the recording has only audio";
+        rc = contents_note_loss(&c->contents, UPLOAD_LOSS_VIDEO_TRACKS);
     }
-    return rc == 1 ? CONVERTER_WAITS : CONVERTER_HANDLED;
+    return rc == CONTENTS_WRITTEN ? check_after_record(c) : rc;
 }
 
-static int on_contents(struct task *t, const struct wire_frame *f)
+static int take_contents(struct conversion *c, const struct wire_frame *f)
 {
-    const struct conversion *c = t->state;
-    int rc = contents_take(t, f, c->converter.room_bytes);
-    if (rc < 0) {
+    const int rc = contents_take(&c->contents, f, c->converter.room_bytes);
+    return rc == CONTENTS_WRITTEN ? check_after_record(c) : rc;
+}
+
+static int take_next_frame(struct conversion *c)
+{
+    struct wire_frame f;
+    const int rc = converter_next_frame(&c->converter, &f);
+    if (rc != 0) {
         return rc;
     }
-    return rc == 1 ? CONVERTER_WAITS : CONVERTER_HANDLED;
-}
-
-static int on_end(struct task *t)
-{
-    struct conversion *c = t->state;
-    if (c->done_ticks == 0) {
-        return WEIR_EPROTO;
-    }
-    child_stop(&c->converter.child);
-    c->is_complete = true;
-    int rc = converter_measure(t);
-    return rc == 0 ? CONVERTER_WAITS : rc;
-}
-
-/* --- The process --- */
-
-static int handle(struct task *t, const struct wire_frame *f)
-{
-    switch (f->type) {
+    switch (f.type) {
     case FILE_READ:
-        return on_read_request(t, f);
+        return serve_read(c, &f);
     case FILE_PLAN:
-        return on_plan(t->state, f);
+        return take_plan(c, &f);
     case FILE_REFUSAL:
-        return on_refusal(t, f);
+        return take_refusal(c, &f);
     case WIRE_RENDITION:
-        return on_rendition(t, f);
+        return take_rendition(c, &f);
     case WIRE_PART:
-        return on_part(t, f);
+        return take_part(c, &f);
     case WIRE_THUMBNAIL:
-        return on_thumbnail(t, f);
+        return take_thumbnail(c, &f);
     case WIRE_END:
-        return on_end(t);
+        return c->done_ticks == 0 ? WEIR_EPROTO : STOP_COMPLETE;
     case WIRE_WARNING:
-        return on_warning(t, f);
+        return take_warning(c, &f);
     case FILE_TAGS:
     case FILE_AUDIO_TRACK:
     case FILE_CHAPTER:
     case FILE_SUBTITLES:
     case FILE_LOSSES:
-        return on_contents(t, f);
+        return take_contents(c, &f);
     case WIRE_DUE:
-        return CONVERTER_HANDLED;
+        return 0;
     default:
         return WEIR_EPROTO;
     }
@@ -345,9 +380,9 @@ static int take_newest(void *data, const struct lifecycle_segment *s)
 }
 
 /* The claim is folded here, so the view has all that earlier holders have stored. */
-static int read_progress(struct task *t, struct file_job *job)
+static int read_progress(struct conversion *c, struct file_job *job)
 {
-    struct conversion *c = t->state;
+    const struct task *t = c->task;
     struct recording r;
     int rc = recording_open(t->node->views, t->channel, t->id, &r);
     recording_close(&r);
@@ -360,9 +395,9 @@ static int read_progress(struct task *t, struct file_job *job)
     return MIN(rc, 0);
 }
 
-static int start_process(struct task *t)
+static int start_process(struct conversion *c)
 {
-    struct conversion *c = t->state;
+    const struct task *t = c->task;
     struct file_job job = {.length = c->upload.length,
                            .adapts_timing = c->upload.adapts_timing,
                            .segment_ms = MIN(c->upload.segment_ms, FILE_SEGMENT_MS_MAX),
@@ -370,10 +405,11 @@ static int start_process(struct task *t)
                            .losses = c->contents.losses};
     struct bytes frame;
     text_copy(job.ladder, sizeof(job.ladder), c->upload.ladder);
-    int rc = read_progress(t, &job);
-    if (rc == 0) {
-        rc = converter_start(t, NULL);
+    int rc = read_progress(c, &job);
+    if (rc != 0) {
+        return rc;
     }
+    rc = converter_start(&c->converter, NULL);
     if (rc != 0) {
         return rc;
     }
@@ -381,34 +417,46 @@ static int start_process(struct task *t)
              t->channel, t->id, job.next[0].msn, process_pid(c->converter.child.process));
     bytes_init(&frame, WIRE_HEADER_SIZE + WIRE_PAYLOAD_MAX);
     file_put_job(&frame, &job);
-    return converter_send(t, &frame);
+    return converter_send(&c->converter, &frame);
 }
 
-static void conversion_start(struct task *t)
+/* Returns the result of the run. */
+static int convert(struct conversion *c)
 {
-    static const struct converter_ops ops = {STORAGE_FOR_CONVERSION, handle, commit, on_measured,
-                                             on_failed};
-    struct conversion *c = t->state;
-    converter_init(t, &ops);
-    int rc = upload_get(t->node->views, t->channel, t->id, &c->upload);
-    if (rc != 0) {
-        task_end(t, rc);
-        return;
+    int rc = start_process(c);
+    while (rc == 0) {
+        rc = take_next_frame(c);
     }
-    contents_init(&c->contents, &c->upload, converter_committed);
-    c->warning = c->warning_message = "";
-    weir__upload_media__init(&c->record);
-    rc = start_process(t);
-    if (rc != 0) {
-        converter_fail(t, rc);
+    child_stop(&c->converter.child);
+    if (rc == STOP_COMPLETE) {
+        rc = check_final_room(c);
+    }
+    switch (rc) {
+    case STOP_COMPLETE:
+        return end_converted(c);
+    case STOP_REFUSED:
+        return upload_task_end(c->task, UPLOAD_UNUSABLE, c->reason, c->message);
+    case STOP_TURN_OVER:
+        return task_yield(c->task);
+    default:
+        return handle_failure(c, rc);
     }
 }
 
-static void conversion_cleanup(struct task *t)
+static int run(struct task *t)
 {
-    struct conversion *c = t->state;
-    converter_cleanup(t);
-    contents_close(&c->contents);
+    struct conversion c = {.task = t, .reason = "", .message = ""};
+    int rc = upload_get(t->node->views, t->channel, t->id, &c.upload);
+    if (rc != 0) {
+        return rc;
+    }
+    converter_init(&c.converter, t, STORAGE_FOR_CONVERSION);
+    contents_init(&c.contents, t, &c.upload);
+    t->progress = &c;
+    rc = convert(&c);
+    t->progress = NULL;
+    converter_close(&c.converter);
+    return rc;
 }
 
 static bool is_wanted(const struct task *t)
@@ -419,16 +467,13 @@ static bool is_wanted(const struct task *t)
 
 static unsigned conversion_percent(const struct task *t)
 {
-    const struct conversion *c = t->state;
+    const struct conversion *c = t->progress;
     return c->plan.ticks > 0 ? (unsigned)MIN(c->done_ticks * 100 / c->plan.ticks, 99) : 0;
 }
 
 const struct task_work upload_conversion_work = {.kind = TASK_UPLOAD,
                                                  .running_max = AT_ONCE,
                                                  .order = TASK_BY_TIME,
-                                                 .state_size = sizeof(struct conversion),
                                                  .wanted = is_wanted,
-                                                 .start = conversion_start,
-                                                 .abort = converter_abort,
-                                                 .cleanup = conversion_cleanup,
+                                                 .run = run,
                                                  .percent = conversion_percent};

@@ -7,10 +7,8 @@
 
 extern const struct task_work upload_conversion_work;
 
-/* Writes an UploadEnd, and then ends the task. */
-void upload_task_end(struct task *t, enum upload_ending how, const char *reason,
-                     const char *message);
-/* Of a running conversion. */
-struct contents *conversion_contents(const struct task *t);
+/* Writes an UploadEnd. Returns the result of the run. */
+int upload_task_end(struct task *t, enum upload_ending how, const char *reason,
+                    const char *message);
 
 #endif

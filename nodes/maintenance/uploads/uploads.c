@@ -18,27 +18,21 @@ static bool can_expire(const struct task *t)
     return t->stored.exists && !upload_conversion_work.wanted(t);
 }
 
-static void on_audience_dropped(struct task *t)
-{
-    task_end(t, 0);
-}
-
-static void expire(struct task *t)
+static int expire(struct task *t)
 {
     struct upload u = {0};
     if (t->stored.erases) { /* it has ended without a recording */
         const Weir__AudienceSet m = audience_of_draft(t->channel, t->id, DRAFT_DROPPED);
-        task_write(t, VIEW_ACCOUNTS, t->channel, &m.base, on_audience_dropped);
-    } else if (upload_get(t->node->views, t->channel, t->id, &u) == WEIR_ENOTFOUND ||
-               u.keeps_original) {
-        task_end(t, 0); /* a late claim has created the task again */
-    } else {
-        upload_task_end(t, UPLOAD_EXPIRED, "", "");
+        return task_write(t, VIEW_ACCOUNTS, t->channel, &m.base);
     }
+    if (upload_get(t->node->views, t->channel, t->id, &u) == WEIR_ENOTFOUND || u.keeps_original) {
+        return 0; /* a late claim has created the task again */
+    }
+    return upload_task_end(t, UPLOAD_EXPIRED, "", "");
 }
 
 static const struct task_work expiry_work = {
-    .kind = TASK_UPLOAD, .running_max = 4, .wanted = can_expire, .start = expire};
+    .kind = TASK_UPLOAD, .running_max = 4, .wanted = can_expire, .run = expire};
 
 /* The fold of these records changes the task. */
 static void on_event(void *data, const struct view_event *event)
