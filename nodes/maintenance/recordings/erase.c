@@ -12,6 +12,7 @@
 #include "base/fault.h"
 #include "base/logging.h"
 #include "nodes/maintenance/recordings/recordings_priv.h"
+#include "store/await.h"
 #include "views/stop/stop.h"
 #include "views/upload/upload.h"
 
@@ -25,8 +26,6 @@ struct folder {
     bool complained;
     char channel[NAME_LEN_MAX + 1];
 };
-
-static void on_slice(struct work *work);
 
 static int by_broadcast(const void *a, const void *b)
 {
@@ -61,26 +60,26 @@ static int enqueue(void *data, const char *channel, uint64_t broadcast)
     return 0;
 }
 
+static void wake(struct erase *e)
+{
+    metric_set(e->pending, 1);
+    if (e->is_idle) {
+        e->is_idle = false;
+        routine_start(&e->routine, 0);
+    }
+}
+
 void erase_broadcast(struct recordings *r, const char *channel, uint64_t broadcast)
 {
     struct erase *e = &r->erase;
-    e->loaded = e->loaded && enqueue(e, channel, broadcast) == 0;
-    metric_set(e->pending, 1);
-    if (e->idle) {
-        e->idle = false;
-        work_start(&e->work, 0, on_slice);
-    }
+    e->is_loaded = e->is_loaded && enqueue(e, channel, broadcast) == 0;
+    wake(e);
 }
 
 void erase_reload(struct recordings *r)
 {
-    struct erase *e = &r->erase;
-    e->loaded = false;
-    metric_set(e->pending, 1);
-    if (e->idle) {
-        e->idle = false;
-        work_start(&e->work, 0, on_slice);
-    }
+    r->erase.is_loaded = false;
+    wake(&r->erase);
 }
 
 static int enqueue_deleted(void *data, const char *channel, uint64_t broadcast, bool more)
@@ -123,37 +122,47 @@ void erase_note_file(struct recordings *recordings, const char *object)
     recording_close(&r);
 }
 
+static int await_loaded(struct erase *e)
+{
+    for (;;) {
+        e->is_loaded = e->is_loaded || load(e);
+        if (e->is_loaded && !fault_on("erasure_skipped")) {
+            return 0;
+        }
+        const int rc = fiber_sleep(WAIT_US);
+        if (rc != 0) {
+            return rc;
+        }
+    }
+}
+
+static int await_turn(struct erase *e, uint64_t delay_us)
+{
+    const int rc = fiber_sleep(delay_us);
+    return rc != 0 ? rc : await_loaded(e);
+}
+
 /* --- A folder --- */
 
-static void note(struct erase *e, int status)
+struct visit {
+    const struct node *node;
+    struct fiber *fiber;
+    struct folder *folder;
+    struct bytes names; /* of its files */
+    size_t at;
+    unsigned n_removing;
+    bool has_failed;
+};
+
+static void note(struct visit *v, int status)
 {
-    e->failed = e->failed || status < 0;
-    if (status < 0 && status != WEIR_EBUSY && status != WEIR_EUNAVAILABLE && !e->now->complained) {
-        e->now->complained = true;
+    v->has_failed = v->has_failed || status < 0;
+    if (status < 0 && status != WEIR_EBUSY && status != WEIR_EUNAVAILABLE &&
+        !v->folder->complained) {
+        v->folder->complained = true;
         log_warn("recording_not_removed", "broadcast=%016" PRIx64 " error=\"%s\"",
-                 e->now->broadcast, error_name(status));
+                 v->folder->broadcast, error_name(status));
     }
-}
-
-static void on_disk(struct erase *e, int status)
-{
-    e->running = false;
-    note(e, status == WEIR_ENOTFOUND ? 0 : status);
-    if (e->recordings->stopping) {
-        recordings_maybe_stopped(e->recordings);
-    } else {
-        work_start(&e->work, 0, on_slice);
-    }
-}
-
-static void on_erased(struct store_erase *store, int status)
-{
-    on_disk(store->data, status);
-}
-
-static void on_listed(struct store_list *list, int status)
-{
-    on_disk(list->data, status);
 }
 
 static int is_this(void *data, const char *channel, uint64_t broadcast, bool more)
@@ -163,121 +172,134 @@ static int is_this(void *data, const char *channel, uint64_t broadcast, bool mor
     return broadcast == *(uint64_t *)data ? 1 : 2;
 }
 
-static void folder_begin(struct erase *e)
+static bool is_deleted(struct views *views, struct folder *f)
 {
-    const struct node *node = e->recordings->node;
-    struct folder *f = e->now = list_entry(list_pop(&e->queue), struct folder, link);
-    char id[17];
-    (void)snprintf(id, sizeof(id), "%016" PRIx64, f->broadcast);
-    bytes_init(&e->names, NAMES_MAX);
-    e->at = 0;
-    e->failed = false;
-    e->running = true;
-    int rc =
-        lifecycle_deleted(node->views, views_partition(node->views, VIEW_LIFECYCLE, f->channel),
-                          f->broadcast - 1, is_this, &f->broadcast);
-    if (rc != 1) {
-        store_list_start(node->store, id, STORE_LIST_ALL, &e->names, &e->list, on_listed);
-    } else if ((rc = store_erase_start(node->store, id, &e->store, on_erased)) != 0) {
-        on_disk(e, rc);
-    }
+    const uint32_t partition = views_partition(views, VIEW_LIFECYCLE, f->channel);
+    return lifecycle_deleted(views, partition, f->broadcast - 1, is_this, &f->broadcast) == 1;
 }
 
 static void on_removed(void *data, int status)
 {
-    struct erase *e = data;
-    note(e, status == WEIR_ENOTFOUND ? 0 : status);
-    if (--e->n_removing == 0) {
-        on_disk(e, 0);
-    }
+    struct visit *v = data;
+    note(v, status == WEIR_ENOTFOUND ? 0 : status);
+    v->n_removing--;
+    fiber_end_operation(v->fiber);
 }
 
-static int check_file(struct erase *e, struct recording *r, const char *name)
+static int begin_removal(struct visit *v, const char *object)
 {
-    const struct node *node = e->recordings->node;
+    if (fiber_begin_operation(v->fiber) != 0) {
+        return WEIR_ECLOSED;
+    }
+    const int rc = store_remove(v->node->store, object, on_removed, v);
+    if (rc != 0) {
+        fiber_end_operation(v->fiber);
+        return rc;
+    }
+    v->n_removing++;
+    return 0;
+}
+
+static int check_file(struct visit *v, struct recording *r, const char *name)
+{
     char object[STORE_OBJECT_NAME_MAX + 2];
     (void)snprintf(object, sizeof(object), "%016" PRIx64 "/%.*s", r->id, (int)strcspn(name, "~"),
                    name);
-    int rc = store_object_valid(object)
-                 ? recording_discards(r, lifecycle_live(node->views, r->channel),
-                                      strchr(object, '/') + 1, false)
-                 : 0;
-    if (rc == 1) {
-        rc = store_remove(node->store, object, on_removed, e);
-        e->n_removing += rc == 0;
+    if (!store_object_valid(object)) {
+        return 0;
+    }
+    const int rc = recording_discards(r, lifecycle_live(v->node->views, r->channel),
+                                      strchr(object, '/') + 1, false);
+    return rc == 1 ? begin_removal(v, object) : rc;
+}
+
+static void check_some_files(struct visit *v)
+{
+    struct recording r;
+    const int rc = recording_open(v->node->views, v->folder->channel, v->folder->broadcast, &r);
+    if (rc != 0) {
+        note(v, rc);
+        v->at = v->names.len;
+        return;
+    }
+    do {
+        const char *name = (const char *)v->names.data + v->at;
+        v->at += strlen(name) + 1;
+        note(v, check_file(v, &r, name));
+    } while (v->at < v->names.len && v->n_removing < REMOVALS_MAX && fiber_has_time());
+    recording_close(&r);
+    fiber_await("store");
+}
+
+/* Returns only the errors of waits. */
+static int erase_files(struct erase *e, struct visit *v)
+{
+    struct store *store = v->node->store;
+    char id[17];
+    (void)snprintf(id, sizeof(id), "%016" PRIx64, v->folder->broadcast);
+    const int status = is_deleted(v->node->views, v->folder)
+                           ? store_await_erase(store, id)
+                           : store_await_list(store, id, STORE_LIST_ALL, &v->names);
+    note(v, status == WEIR_ENOTFOUND ? 0 : status);
+    int rc = await_turn(e, 0);
+    while (rc == 0 && v->at < v->names.len) {
+        check_some_files(v);
+        rc = await_turn(e, 0);
     }
     return rc;
 }
 
-static void folder_step(struct erase *e)
+static int visit_next_folder(struct erase *e)
 {
     const struct node *node = e->recordings->node;
-    struct recording r;
-    int rc = recording_open(node->views, e->now->channel, e->now->broadcast, &r);
-    note(e, rc);
-    for (bool time_left = true; rc == 0 && time_left && e->at < e->names.len;) {
-        const char *name = (const char *)e->names.data + e->at;
-        e->at += strlen(name) + 1;
-        note(e, check_file(e, &r, name));
-        time_left = work_has_time(&e->work) && e->n_removing < REMOVALS_MAX;
+    struct folder *f = list_entry(list_pop(&e->queue), struct folder, link);
+    struct visit v = {.node = node, .fiber = fiber_current(), .folder = f};
+    bytes_init(&v.names, NAMES_MAX);
+    const int rc = erase_files(e, &v);
+    bytes_close(&v.names);
+    /* A view is dropped only after all its files (nodes/maintenance/copies/sweep.c). */
+    const bool is_left =
+        rc != 0 || (v.has_failed && views_hold_key(node->views, VIEW_LIFECYCLE, f->channel));
+    if (is_left && list_empty(&f->link)) {
+        list_push_back(&e->queue, &f->link);
     }
-    e->at = rc == 0 ? e->at : e->names.len;
-    recording_close(&r);
+    if (rc != 0) {
+        return rc;
+    }
+    return await_turn(e, is_left ? WAIT_US : 0);
 }
 
-static void on_slice(struct work *work)
+static void run(void *data)
 {
-    struct erase *e = work->data;
-    e->loaded = e->loaded || load(e);
-    if (!e->loaded || fault_on("erasure_skipped")) {
-        work_start(work, WAIT_US, on_slice);
-    } else if (e->now != NULL && e->at < e->names.len) {
-        folder_step(e);
-        e->running = e->n_removing > 0;
-        if (!e->running) {
-            work_start(work, 0, on_slice);
-        }
-    } else if (e->now != NULL) {
-        /* A view is dropped only after all its files (nodes/maintenance/copies/sweep.c). */
-        e->failed = e->failed &&
-                    views_hold_key(e->recordings->node->views, VIEW_LIFECYCLE, e->now->channel);
-        if (e->failed && list_empty(&e->now->link)) {
-            list_push_back(&e->queue, &e->now->link);
-        }
-        bytes_close(&e->names);
-        e->now = NULL;
-        work_start(work, e->failed ? WAIT_US : 0, on_slice);
-    } else if (!list_empty(&e->queue)) {
-        folder_begin(e);
-    } else {
-        e->idle = true;
-        metric_set(e->pending, 0);
+    struct erase *e = data;
+    int rc = await_loaded(e);
+    while (rc == 0 && !list_empty(&e->queue)) {
+        rc = visit_next_folder(e);
     }
+    if (rc != 0) {
+        routine_start(&e->routine, WAIT_US);
+        return;
+    }
+    e->is_idle = true;
+    metric_set(e->pending, 0);
 }
 
 int erase_open(struct recordings *r, struct error *err)
 {
     struct erase *e = &r->erase;
     e->recordings = r;
-    if (work_init(r->node->env, &e->work) != 0) {
+    if (routine_init(r->node->env, &e->routine, "media erasure", run, e) != 0) {
         return error_set(err, WEIR_ENOMEM, "recordings: out of memory");
     }
-    e->work.data = e->store.data = e->list.data = e;
     e->pending = metric_gauge("weir_erasure_pending", "",
                               "1 while this node's disk may hold cut or deleted video.");
     metric_set(e->pending, 1);
     list_init(&e->queue);
-    work_start(&e->work, WAIT_US, on_slice);
+    routine_start(&e->routine, WAIT_US);
     return 0;
-}
-
-void erase_close(struct recordings *r)
-{
-    work_close(&r->erase.work);
 }
 
 void erase_free(struct recordings *r)
 {
     tdestroy(r->erase.folders, free);
-    bytes_close(&r->erase.names);
 }

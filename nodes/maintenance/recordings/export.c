@@ -3,8 +3,10 @@
 #include <stdlib.h>
 
 #include "base/crc32c.h"
+#include "base/fiber/signal.h"
 #include "nodes/maintenance/recordings/recordings_priv.h"
 #include "nodes/services/video/movie.h"
+#include "store/await.h"
 
 /* An export that gives way must start again, and a paused one would keep its worker's memory. So
  * four run to their end, and accounts take turns in the fifth place. */
@@ -13,67 +15,27 @@
 
 struct exporting {
     struct movie *movie; /* NULL: the last piece is made */
-    bool storing;
-    Weir__TaskStep piece;
+    struct fiber_signal has_made;
+    int status;
+    struct movie_result made; /* holds a reference to its body */
 };
-
-static void next_piece(struct task *t)
-{
-    struct exporting *x = t->state;
-    x->storing = false;
-    x->piece.piece++;
-    if (t->write_verdict != VERDICT_OK) {
-        task_end(t, WEIR_ECLOSED);
-    } else if (x->movie == NULL) {
-        task_end(t, 0);
-    } else {
-        movie_resume(x->movie);
-    }
-}
-
-static void on_stored(void *data, int status, const char *const *nodes, unsigned n)
-{
-    struct task *t = data;
-    struct exporting *x = t->state;
-    if (status != 0) {
-        task_end(t, status);
-        return;
-    }
-    x->piece.nodes = (char **)(uintptr_t)nodes;
-    x->piece.n_nodes = n;
-    task_fill_step(t, TASK_PROGRESS, &x->piece);
-    task_write(t, VIEW_LIFECYCLE, t->channel, &x->piece.base, next_piece);
-}
-
-static int store_piece(struct task *t, const struct movie_result *made)
-{
-    struct exporting *x = t->state;
-    char name[LIFECYCLE_OBJECT_MAX + 1];
-    x->storing = true;
-    x->piece.size = (uint32_t)made->body->len;
-    x->piece.crc32c = crc32c(0, made->body->data, made->body->len);
-    x->piece.video_bytes = (int64_t)made->video_bytes;
-    recording_index_name(t->id, t->epoch, x->piece.piece, name);
-    return store_replicate(t->node->store_cluster, t->channel, name, 0, made->body, on_stored, t,
-                           NULL);
-}
 
 static void on_made(void *data, int status, const struct movie_result *made)
 {
-    struct task *t = data;
-    struct exporting *x = t->state;
+    struct exporting *x = data;
     if (!made->more) {
         x->movie = NULL;
     }
-    int rc = status == 0 ? store_piece(t, made) : status;
-    if (rc != 0) {
-        task_end(t, rc);
+    x->status = status;
+    if (status == 0) {
+        x->made = *made;
+        x->made.body = http_body_ref(made->body);
     }
+    fiber_signal_raise(&x->has_made);
 }
 
-static void export_start(struct task *t)
+static int start_movie(const struct task *t, struct exporting *x)
 {
-    struct exporting *x = t->state;
     struct recording r;
     struct movie_options options = {
         .channel = t->channel,
@@ -81,37 +43,79 @@ static void export_start(struct task *t)
         .converts = views_support(t->node->views, VIEW_LIFECYCLE, t->channel, VIEW_RULES_9),
         .piece_bytes = EXPORT_PIECE_BYTES,
         .cb = on_made,
-        .data = t};
-    weir__task_step__init(&x->piece);
+        .data = x};
     int rc = recording_open_listed(t->node->views, t->channel, t->id, &r);
-    rc = rc == 0 ? recording_whole(&r, &options.span) : rc;
-    recording_close(&r);
-    rc = rc == 0 ? movie_start(t->node, &options, &x->movie) : rc;
     if (rc != 0) {
-        task_end(t, rc);
+        return rc;
+    }
+    rc = recording_whole(&r, &options.span);
+    recording_close(&r);
+    return rc != 0 ? rc : movie_start(t->node, &options, &x->movie);
+}
+
+static int store_piece(struct task *t, uint32_t number, const struct movie_result *made)
+{
+    Weir__TaskStep piece = WEIR__TASK_STEP__INIT;
+    char name[LIFECYCLE_OBJECT_MAX + 1];
+    struct store_holders holders;
+    recording_index_name(t->id, t->epoch, number, name);
+    int rc = store_await_replicate(t->node->store_cluster, t->channel, name, made->body, &holders);
+    if (rc != 0) {
+        return rc;
+    }
+    piece.piece = number;
+    piece.size = (uint32_t)made->body->len;
+    piece.crc32c = crc32c(0, made->body->data, made->body->len);
+    piece.video_bytes = (int64_t)made->video_bytes;
+    piece.nodes = holders.nodes;
+    piece.n_nodes = holders.n;
+    task_fill_step(t, TASK_PROGRESS, &piece);
+    rc = task_write(t, VIEW_LIFECYCLE, t->channel, &piece.base);
+    if (rc != 0) {
+        return rc;
+    }
+    return t->write_verdict == VERDICT_OK ? 0 : WEIR_ECLOSED;
+}
+
+static int export_pieces(struct task *t, struct exporting *x)
+{
+    int rc = start_movie(t, x);
+    if (rc != 0) {
+        return rc;
+    }
+    for (uint32_t number = 0;; number++) {
+        if (fiber_signal_await(&x->has_made, "MP4 worker") != 0) {
+            return WEIR_ECLOSED;
+        }
+        if (x->status != 0) {
+            return x->status;
+        }
+        rc = store_piece(t, number, &x->made);
+        if (rc != 0 || !x->made.more) {
+            return rc;
+        }
+        http_body_unref(x->made.body);
+        x->made.body = NULL;
+        movie_resume(x->movie);
     }
 }
 
-/* A piece that is being stored ends the task itself. */
-static void export_abort(struct task *t)
+static int run(struct task *t)
 {
-    const struct exporting *x = t->state;
-    if (!x->storing) {
-        task_end(t, WEIR_ECLOSED);
-    }
-}
-
-static void export_cleanup(struct task *t)
-{
-    struct exporting *x = t->state;
-    movie_cancel(x->movie);
-    t->refusal = movie_refusal(t->status);
-    recordings_log_task(t, "recording_export");
+    struct exporting x = {0};
+    t->progress = &x;
+    const int rc = export_pieces(t, &x);
+    t->progress = NULL;
+    movie_cancel(x.movie);
+    http_body_unref(x.made.body);
+    t->refusal = movie_refusal(rc);
+    recordings_log_task(t, "recording_export", rc);
+    return rc;
 }
 
 static unsigned export_percent(const struct task *t)
 {
-    const struct exporting *x = t->state;
+    const struct exporting *x = t->progress;
     return x->movie != NULL ? movie_percent(x->movie) : 99;
 }
 
@@ -119,8 +123,5 @@ const struct task_work export_work = {.kind = TASK_EXPORT,
                                       .order = TASK_BY_TIME,
                                       .running_max = AT_ONCE,
                                       .last_place_turn_ms = TURN_MS,
-                                      .state_size = sizeof(struct exporting),
-                                      .start = export_start,
-                                      .abort = export_abort,
-                                      .cleanup = export_cleanup,
+                                      .run = run,
                                       .percent = export_percent};

@@ -1,11 +1,14 @@
 /* Makes a broadcast's objects in the bucket equal to the view: lists them, deletes those that are
  * no longer needed, then uploads the missing ones. So any node can continue after another one. */
+#include <assert.h>
 #include <inttypes.h>
 #include <search.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
+#include "base/scheduler.h"
 #include "nodes/maintenance/recordings/recordings_priv.h"
 #include "nodes/services/video/reading.h"
 #include "store/bucket.h"
@@ -16,15 +19,15 @@
 struct move {
     struct task *task;
     const struct node *node;
-    int status; /* the first failure */
-    unsigned n_running;
-    bool listing, listed, walked;
+    int status;         /* the first failure */
+    unsigned n_running; /* requests */
+    struct work turn;   /* ends the fiber's wait */
+    bool is_listing, has_more_pages;
     char folder[STORE_OBJECT_NAME_MAX + 1], after[STORE_OBJECT_NAME_MAX + 1];
     struct s3_place page;
     struct recording *recording; /* while a listing is read */
     struct list doomed;
     void *present; /* tree of the objects that stay */
-    struct lifecycle_place place;
 };
 
 struct object {
@@ -34,8 +37,6 @@ struct object {
     struct list link;
     bool optional; /* it need not exist */
 };
-
-static void on_slice(struct task *t);
 
 static int by_name(const void *a, const void *b)
 {
@@ -52,11 +53,64 @@ static struct object *object_new(struct move *m, const char *name, uint64_t size
     return o;
 }
 
+/* --- Requests ---
+ *
+ * They can't be interrupted, and a cancelled fiber can't begin another wait. So after a failure or
+ * a cancellation, the present wait lasts until all have ended. */
+
+static void note_status(struct move *m, int status)
+{
+    if (m->status == 0) {
+        m->status = status;
+    }
+}
+
+static void on_turn(struct work *turn)
+{
+    const struct move *m = turn->data;
+    if (m->status == 0 || m->n_running == 0) {
+        fiber_end_operation(m->task->fiber);
+    }
+}
+
+static void on_cancelled(void *data)
+{
+    struct move *m = data;
+    m->status = WEIR_ECLOSED;
+}
+
+/* Returns in a turn of the loop's budget. The end of a request starts that. */
+static void await_turn(struct move *m)
+{
+    const int rc = fiber_begin_operation(m->task->fiber);
+    assert(rc == 0);
+    (void)rc;
+    fiber_await_interruptibly("bucket", on_cancelled, m);
+}
+
+/* Waits until the fiber has time, and at most `n` requests run. After an error, none runs. */
+static int await_at_most(struct move *m, unsigned n)
+{
+    if (m->status == 0 && m->n_running <= n && !fiber_has_time()) {
+        work_start(&m->turn, 0, on_turn);
+        await_turn(m);
+    }
+    while (m->n_running > (m->status == 0 ? n : 0)) {
+        await_turn(m);
+    }
+    return m->status;
+}
+
+static int await_place(struct move *m)
+{
+    return await_at_most(m, AT_ONCE - 1);
+}
+
 static void request_done(struct move *m, int status)
 {
     m->n_running--;
-    m->status = m->status != 0 ? m->status : status;
-    task_slice_start(m->task, 0, on_slice);
+    note_status(m, status);
+    work_start(&m->turn, 0, on_turn);
 }
 
 static void on_object(void *data, int status, struct http_body *body)
@@ -103,19 +157,51 @@ static int take_key(void *data, const char *key, uint64_t size)
     return 0;
 }
 
+/* 1: more pages follow. */
+static int read_page(struct move *m, const struct http_body *body)
+{
+    struct recording r;
+    int rc = recording_open(m->node->views, m->task->channel, m->task->id, &r);
+    if (rc != 0) {
+        return rc;
+    }
+    m->recording = &r;
+    rc = s3_listing(body->data, body->len, &m->page, take_key, m);
+    m->recording = NULL;
+    recording_close(&r);
+    return rc;
+}
+
 static void on_listed(void *data, int status, struct http_body *body)
 {
     struct move *m = data;
-    struct recording r = {0};
-    m->recording = &r;
-    int rc =
-        status == 0 ? recording_open(m->node->views, m->task->channel, m->task->id, &r) : status;
-    rc = rc == 0 ? s3_listing(body->data, body->len, &m->page, take_key, m) : rc;
-    recording_close(&r);
-    m->recording = NULL;
-    m->listing = false;
-    m->listed = rc == 0;
+    const int rc = status != 0 ? status : read_page(m, body);
+    m->is_listing = false;
+    m->has_more_pages = rc == 1;
     request_done(m, rc == 1 ? 0 : rc);
+}
+
+static void list_page(struct move *m)
+{
+    const struct s3_call list = {
+        .verb = S3_LIST, .name = m->folder, .place = &m->page, .page_keys = BUCKET_PAGE};
+    note_status(m, bucket_ask(m->node->bucket, &list, on_listed, m));
+    m->is_listing = m->status == 0;
+    m->n_running += m->is_listing;
+    while (m->is_listing) {
+        await_turn(m);
+    }
+}
+
+static void delete_unneeded(struct move *m)
+{
+    while (m->has_more_pages && await_place(m) == 0) {
+        list_page(m);
+        while (!list_empty(&m->doomed) && await_place(m) == 0) {
+            m->n_running++;
+            ask(list_entry(list_pop(&m->doomed), struct object, link), S3_DELETE, NULL);
+        }
+    }
 }
 
 /* --- Uploading --- */
@@ -168,68 +254,37 @@ static int upload_stored(void *data, const struct lifecycle_stored *stored)
     return rc;
 }
 
-/* --- The whole --- */
-
-/* False: nothing can start now. */
-static bool step(struct move *m)
+static void upload_missing(struct move *m)
 {
-    const struct s3_call list = {
-        .verb = S3_LIST, .name = m->folder, .place = &m->page, .page_keys = BUCKET_PAGE};
-    if (m->n_running >= AT_ONCE || m->listing) {
-        return false;
-    }
-    if (!list_empty(&m->doomed)) {
-        m->n_running++;
-        ask(list_entry(list_pop(&m->doomed), struct object, link), S3_DELETE, NULL);
-    } else if (m->status != 0 || m->walked) {
-        return false;
-    } else if (!m->listed) {
-        m->status = bucket_ask(m->node->bucket, &list, on_listed, m);
-        m->listing = m->status == 0;
-        m->n_running += m->listing;
-    } else {
-        int rc = lifecycle_walk_one(m->node->views, m->task->channel, m->task->id, &m->place, 1,
-                                    upload_stored, m);
-        m->walked = rc == 0;
-        m->status = rc < 0 ? rc : 0;
-    }
-    return true;
-}
-
-static void on_slice(struct task *t)
-{
-    struct move *m = t->state;
-    while (step(m)) {
-        if (!work_has_time(&t->slice)) {
-            task_slice_start(t, 0, on_slice);
-            return;
-        }
-    }
-    if (m->n_running == 0) {
-        task_end(t, m->status);
+    struct lifecycle_place place = {0};
+    int rc = 1;
+    while (rc > 0 && await_place(m) == 0) {
+        rc = lifecycle_walk_one(m->node->views, m->task->channel, m->task->id, &place, 1,
+                                upload_stored, m);
+        note_status(m, MIN(rc, 0));
     }
 }
 
-static void move_start(struct task *t)
-{
-    struct move *m = t->state;
-    m->task = t;
-    m->node = t->node;
-    list_init(&m->doomed);
-    (void)snprintf(m->folder, sizeof(m->folder), "%016" PRIx64 "/", t->id);
-    task_slice_start(t, 0, on_slice);
-}
+/* --- The task --- */
 
-static void move_abort(struct task *t)
+static int run(struct task *t)
 {
-    ((struct move *)t->state)->status = WEIR_ECLOSED;
-}
-
-static void move_cleanup(struct task *t)
-{
-    struct move *m = t->state;
-    tdestroy(m->present, free);
-    recordings_log_task(t, "recording_bucket");
+    struct move m = {.task = t, .node = t->node, .turn.data = &m, .has_more_pages = true};
+    if (work_init(t->node->env, &m.turn) != 0) {
+        return WEIR_ENOMEM;
+    }
+    list_init(&m.doomed);
+    (void)snprintf(m.folder, sizeof(m.folder), "%016" PRIx64 "/", t->id);
+    delete_unneeded(&m);
+    upload_missing(&m);
+    const int rc = await_at_most(&m, 0);
+    while (!list_empty(&m.doomed)) {
+        free(list_entry(list_pop(&m.doomed), struct object, link));
+    }
+    tdestroy(m.present, free);
+    work_close(&m.turn);
+    recordings_log_task(t, "recording_bucket", rc);
+    return rc;
 }
 
 static bool is_move(const struct task *t)
@@ -242,19 +297,10 @@ static bool is_erasure(const struct task *t)
     return t->node->bucket != NULL && t->stored.exists && t->stored.erases;
 }
 
-const struct task_work move_work = {.kind = TASK_BUCKET,
-                                    .running_max = 1,
-                                    .writes_outside = true,
-                                    .state_size = sizeof(struct move),
-                                    .wanted = is_move,
-                                    .start = move_start,
-                                    .abort = move_abort,
-                                    .cleanup = move_cleanup};
+const struct task_work move_work = {
+    .kind = TASK_BUCKET, .running_max = 1, .writes_outside = true, .wanted = is_move, .run = run};
 const struct task_work bucket_erase_work = {.kind = TASK_BUCKET,
                                             .running_max = 1,
                                             .writes_outside = true,
-                                            .state_size = sizeof(struct move),
                                             .wanted = is_erasure,
-                                            .start = move_start,
-                                            .abort = move_abort,
-                                            .cleanup = move_cleanup};
+                                            .run = run};

@@ -9,6 +9,7 @@
 
 #include "base/text/strbuf.h"
 #include "nodes/maintenance/recordings/recordings_priv.h"
+#include "store/await.h"
 
 #define NAMES_MAX      (1u << 30)
 #define REST_MIN_US    UINT64_C(1000000)
@@ -17,7 +18,15 @@
 #define FILE_BYTES_MIN (256u << 10)       /* each file costs a sync, however small it is */
 #define COMPLAINTS_NS  UINT64_C(60000000000)
 
-static void on_slice(struct work *work);
+#define SKIP_FOLDER 1 /* the next round continues it */
+
+/* A recording that is being packed. */
+struct visit {
+    struct packer *packer;
+    char channel[NAME_LEN_MAX + 1];
+    uint64_t broadcast;
+    uint64_t n_packed; /* files */
+};
 
 static uint64_t rest_us(const struct config *config)
 {
@@ -36,14 +45,15 @@ static bool is_due(const struct node *node, const struct recording *r)
            views_support(node->views, VIEW_LIFECYCLE, r->channel, VIEW_RULES_10);
 }
 
-static void visit_again(struct packer *p)
+static void visit_again(const struct visit *v)
 {
-    pack_backlog_set_pending(&p->backlog, p->broadcast);
+    pack_backlog_set_pending(&v->packer->backlog, v->broadcast);
 }
 
-static void note_failure(struct packer *p, const char *what, int status)
+static void note_failure(const struct visit *v, const char *what, int status)
 {
-    visit_again(p);
+    struct packer *p = v->packer;
+    visit_again(v);
     metric_add(p->errors, 1);
     if (log_throttle_pass(&p->complaints, env_now_ns(p->recordings->node->env), COMPLAINTS_NS)) {
         log_warn("recording_not_packed", "path=%s error=" LOG_Q, what, error_name(status));
@@ -51,160 +61,159 @@ static void note_failure(struct packer *p, const char *what, int status)
 }
 
 /* Rests for as long as the request took, so that a busy disk slows the packing down. */
-static void request_ended(struct packer *p)
+static int rest_after_request(struct packer *p, uint64_t started_ns)
 {
-    p->running = false;
-    if (p->recordings->stopping) {
-        recordings_maybe_stopped(p->recordings);
-        return;
-    }
-    uint64_t now_ns = env_now_ns(p->recordings->node->env);
-    uint64_t wait_ns = MAX(now_ns - p->started_ns, bandwidth_wait_ns(&p->pace, now_ns));
-    work_start(&p->work, wait_ns / 1000, on_slice);
+    const uint64_t now_ns = env_now_ns(p->recordings->node->env);
+    return fiber_sleep(MAX(now_ns - started_ns, bandwidth_wait_ns(&p->pace, now_ns)) / 1000);
 }
 
 /* --- The files of a recording --- */
 
-static void on_packed(void *data, int status)
+static void note_result(struct visit *v, const char *object, int status, uint64_t n_bytes)
 {
-    struct packer *p = data;
     if (status == 0) {
-        p->n_packed++;
-        metric_add(p->files, 1);
-        metric_add(p->bytes, (int64_t)p->object_bytes);
+        v->n_packed++;
+        metric_add(v->packer->files, 1);
+        metric_add(v->packer->bytes, (int64_t)n_bytes);
     } else if (status == WEIR_ENOTFOUND || status == WEIR_EBUSY) {
-        visit_again(p); /* the store does not report the repair of an existing file */
+        visit_again(v); /* the store does not report the repair of an existing file */
     } else if (status != WEIR_ETOOBIG) {
-        note_failure(p, p->object, status);
+        note_failure(v, object, status);
     }
-    if (status == WEIR_ENOSPC) {
-        p->at = p->names.len;
+}
+
+/* Returns 0, SKIP_FOLDER, or the error of a wait. */
+static int pack_object(struct visit *v, const char *object)
+{
+    struct packer *p = v->packer;
+    const struct node *node = p->recordings->node;
+    const uint64_t started_ns = env_now_ns(node->env);
+    uint64_t n_bytes = 0;
+    struct store_wait wait;
+    if (store_wait_begin(&wait) != 0) {
+        return WEIR_ECLOSED;
     }
-    bandwidth_charge(&p->pace, MAX(p->object_bytes, FILE_BYTES_MIN), p->started_ns);
-    request_ended(p);
+    p->object = object;
+    const int refusal = store_pack(node->store, object, &n_bytes, store_wait_on_done, &wait);
+    const int status = store_wait_end(&wait, refusal);
+    p->object = NULL;
+    if (refusal != 0) { /* the store is overloaded */
+        note_failure(v, object, refusal);
+        return SKIP_FOLDER;
+    }
+    note_result(v, object, status, n_bytes);
+    bandwidth_charge(&p->pace, MAX(n_bytes, FILE_BYTES_MIN), started_ns);
+    const int rc = rest_after_request(p, started_ns);
+    if (rc != 0) {
+        return rc;
+    }
+    return status == WEIR_ENOSPC ? SKIP_FOLDER : 0;
 }
 
 /* Requests for a recording that is being erased would delay that. */
-static bool is_worth_packing(const struct packer *p, const char *file)
+static bool is_worth_packing(const struct visit *v, const char *file)
 {
-    const struct node *node = p->recordings->node;
+    const struct node *node = v->packer->recordings->node;
     struct recording r;
-    bool is_worth = recording_open(node->views, p->channel, p->broadcast, &r) == 0 &&
+    bool is_worth = recording_open(node->views, v->channel, v->broadcast, &r) == 0 &&
                     is_due(node, &r) && recording_discards(&r, NULL, file, false) == 0;
     recording_close(&r);
     return is_worth;
 }
 
-static void pack_next_file(struct packer *p)
+/* Results as pack_object. */
+static int pack_file(struct visit *v, const char *file)
 {
-    const struct node *node = p->recordings->node;
-    const char *file = (const char *)p->names.data + p->at;
-    p->at += strlen(file) + 1;
-    if (!str_format(p->object, sizeof(p->object), "%016" PRIx64 "/%s", p->broadcast, file) ||
-        !store_can_pack(p->object)) {
-        return;
+    char object[STORE_OBJECT_NAME_MAX + 2];
+    if (!str_format(object, sizeof(object), "%016" PRIx64 "/%s", v->broadcast, file) ||
+        !store_can_pack(object)) {
+        return fiber_pace();
     }
-    if (!is_worth_packing(p, file)) {
-        visit_again(p);
-        return;
+    if (!is_worth_packing(v, file)) {
+        visit_again(v);
+        return fiber_pace();
     }
-    p->running = true;
-    p->started_ns = env_now_ns(node->env);
-    p->object_bytes = 0;
-    int rc = store_pack(node->store, p->object, &p->object_bytes, on_packed, p);
-    if (rc != 0) {
-        note_failure(p, p->object, rc);
-        p->running = false;
-        p->at = p->names.len; /* the store is overloaded: the next round continues */
-    }
+    return pack_object(v, object);
 }
 
-static void on_listed(struct store_list *list, int status)
+static int list_files(const struct visit *v, struct bytes *names)
 {
-    struct packer *p = list->data;
+    const struct node *node = v->packer->recordings->node;
+    const uint64_t started_ns = env_now_ns(node->env);
+    char id[17];
+    (void)snprintf(id, sizeof(id), "%016" PRIx64, v->broadcast);
+    const int status = store_await_list(node->store, id, STORE_LIST_FILES, names);
     if (status != 0 && status != WEIR_ENOTFOUND) {
-        note_failure(p, p->object, status);
+        note_failure(v, id, status);
     }
-    request_ended(p);
+    return rest_after_request(v->packer, started_ns);
 }
 
-static void folder_begin(struct packer *p)
+static int pack_folder(struct visit *v)
 {
-    const struct node *node = p->recordings->node;
-    (void)snprintf(p->object, sizeof(p->object), "%016" PRIx64, p->broadcast);
-    bytes_init(&p->names, NAMES_MAX);
-    p->at = 0;
-    p->n_packed = 0;
-    p->running = true;
-    p->started_ns = env_now_ns(node->env);
-    store_list_start(node->store, p->object, STORE_LIST_FILES, &p->names, &p->list, on_listed);
-}
-
-static void folder_end(struct packer *p)
-{
-    if (p->n_packed > 0) {
+    struct bytes names;
+    size_t at = 0;
+    bytes_init(&names, NAMES_MAX);
+    int rc = list_files(v, &names);
+    while (rc == 0 && at < names.len) {
+        const char *file = (const char *)names.data + at;
+        at += strlen(file) + 1;
+        rc = pack_file(v, file);
+    }
+    bytes_close(&names);
+    if (rc < 0) {
+        visit_again(v);
+        return rc;
+    }
+    if (v->n_packed > 0) {
         log_info("recording_packed", "channel=%s broadcast=%016" PRIx64 " files=%" PRIu64,
-                 p->channel, p->broadcast, p->n_packed);
+                 v->channel, v->broadcast, v->n_packed);
     }
-    bytes_close(&p->names);
-    p->broadcast = 0;
+    return 0;
 }
 
 /* --- Rounds --- */
 
-static void visit_recording(struct packer *p)
+static int visit_recording(struct visit *v)
 {
-    const struct node *node = p->recordings->node;
+    const struct node *node = v->packer->recordings->node;
     struct recording r;
-    int rc = recording_open(node->views, p->channel, p->broadcast, &r);
+    int rc = recording_open(node->views, v->channel, v->broadcast, &r);
     bool is_gone = rc == WEIR_ENOTFOUND || (rc == 0 && (r.deleted || r.moved));
     bool can_begin = rc == 0 && is_due(node, &r);
     recording_close(&r);
     if (can_begin) {
-        folder_begin(p);
-        return;
+        return pack_folder(v);
     }
     if (is_gone) {
-        pack_backlog_forget(&p->backlog, p->broadcast);
+        pack_backlog_forget(&v->packer->backlog, v->broadcast);
     } else {
-        visit_again(p);
+        visit_again(v);
     }
-    p->broadcast = 0;
+    return 0;
 }
 
-static void on_round(struct work *work)
+static void run_round(void *data)
 {
-    struct packer *p = work->data;
+    struct packer *p = data;
     pack_backlog_begin_round(&p->backlog);
-    on_slice(work);
-}
-
-static void on_slice(struct work *work)
-{
-    struct packer *p = work->data;
-    const struct node *node = p->recordings->node;
     do {
-        if (p->broadcast != 0 && p->at < p->names.len) {
-            pack_next_file(p);
-        } else if (p->broadcast != 0) {
-            folder_end(p);
-        } else if (!pack_backlog_step(&p->backlog, p->channel, &p->broadcast)) {
+        struct visit v = {.packer = p};
+        if (!pack_backlog_step(&p->backlog, v.channel, &v.broadcast)) {
             metric_add(p->rounds, 1);
-            work_start(work, rest_us(node->config), on_round);
-            return;
-        } else if (p->broadcast != 0) {
-            visit_recording(p);
+            break;
         }
-    } while (!p->running && work_has_time(work));
-    if (!p->running) {
-        work_start(work, 0, on_slice);
-    }
+        if (v.broadcast != 0 && visit_recording(&v) != 0) {
+            break;
+        }
+    } while (fiber_pace() == 0);
+    routine_start(&p->routine, rest_us(p->recordings->node->config));
 }
 
 void packer_note_file(struct recordings *r, const char *object)
 {
     struct packer *p = &r->packer;
-    bool is_own_work = p->running && strcmp(object, p->object) == 0;
+    bool is_own_work = p->object != NULL && strcmp(object, p->object) == 0;
     if (!is_own_work) {
         pack_backlog_set_pending(&p->backlog, strtoull(object, NULL, 16));
     }
@@ -215,10 +224,9 @@ int packer_open(struct recordings *r, struct error *err)
     const struct config *config = r->node->config;
     struct packer *p = &r->packer;
     p->recordings = r;
-    if (work_init(r->node->env, &p->work) != 0) {
+    if (routine_init(r->node->env, &p->routine, "packing", run_round, p) != 0) {
         return error_set(err, WEIR_ENOMEM, "recordings: out of memory");
     }
-    p->work.data = p->list.data = p;
     p->pace.bytes_per_s = (uint64_t)config->media_pack_mib_s << 20;
     p->files = metric_counter("weir_packing_files_total", "", "Media files moved into packs.");
     p->bytes =
@@ -228,18 +236,12 @@ int packer_open(struct recordings *r, struct error *err)
                                "Completed searches for media files to pack.");
     if (config->media_pack_mib_s > 0) {
         pack_backlog_open(&p->backlog, r->node);
-        work_start(&p->work, MIN(rest_us(config), FIRST_US), on_round);
+        routine_start(&p->routine, MIN(rest_us(config), FIRST_US));
     }
     return 0;
 }
 
 void packer_close(struct recordings *r)
 {
-    work_close(&r->packer.work);
     pack_backlog_close(&r->packer.backlog);
-}
-
-void packer_free(struct recordings *r)
-{
-    bytes_close(&r->packer.names);
 }

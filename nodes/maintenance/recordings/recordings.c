@@ -7,12 +7,12 @@
 #include "nodes/maintenance/recordings/recordings_priv.h"
 #include "store/bucket.h"
 
-void recordings_log_task(const struct task *t, const char *event)
+void recordings_log_task(const struct task *t, const char *event, int status)
 {
-    if (t->status != WEIR_ECLOSED) {
-        log_event(t->status == 0 ? LOG_INFO : LOG_WARN, event,
+    if (status != WEIR_ECLOSED) {
+        log_event(status == 0 ? LOG_INFO : LOG_WARN, event,
                   "channel=%s broadcast=%016" PRIx64 " error=\"%s\"", t->channel, t->id,
-                  t->status == 0 ? "" : error_name(t->status));
+                  status == 0 ? "" : error_name(status));
     }
 }
 
@@ -94,26 +94,19 @@ int recordings_start(struct node *node, void **ret_state, struct error *err)
     return 0;
 }
 
-void recordings_maybe_stopped(struct recordings *r)
+static void on_part_closed(void *data)
 {
+    struct recordings *r = data;
     void (*cb)(void *data) = r->stop_cb;
-    void *data = r->stop_data;
-    if (r->erase.running || r->packer.running || r->n_closing > 0) {
+    void *stop_data = r->stop_data;
+    if (--r->n_closing > 0) {
         return;
     }
     erase_free(r);
-    packer_free(r);
     free(r);
     if (cb != NULL) {
-        cb(data);
+        cb(stop_data);
     }
-}
-
-static void on_queue_freed(void *data)
-{
-    struct recordings *r = data;
-    r->n_closing--;
-    recordings_maybe_stopped(r);
 }
 
 void recordings_stop(void *state, void (*cb)(void *data), void *data)
@@ -121,20 +114,20 @@ void recordings_stop(void *state, void (*cb)(void *data), void *data)
     struct recordings *r = state;
     struct task_queue *const queues[] = {r->exports, r->moves, r->erasures, r->retention.queue};
     const unsigned n = sizeof(queues) / sizeof(queues[0]);
-    r->stopping = true;
+    r->n_closing = n + 2; /* with the routines */
     r->stop_cb = cb;
     r->stop_data = data;
     views_unlisten(&r->listener);
     store_watch(r->node->store, NULL, NULL);
     bucket_abort(r->node->bucket);
-    erase_close(r);
+    routine_close(&r->erase.routine, on_part_closed, r);
+    routine_close(&r->packer.routine, on_part_closed, r);
     packer_close(r);
     retention_close(r);
     running_close(r);
     use_calls_close(r);
     space_close(r);
-    r->n_closing = n;
     for (unsigned i = 0; i < n; i++) {
-        task_queue_free(queues[i], on_queue_freed, r);
+        task_queue_free(queues[i], on_part_closed, r);
     }
 }

@@ -3,10 +3,10 @@
 #define NODES_MAINTENANCE_RECORDINGS_PRIV_H
 
 #include "base/bandwidth.h"
+#include "base/fiber/routine.h"
 #include "base/logging.h"
 #include "base/map.h"
 #include "base/metrics.h"
-#include "base/scheduler.h"
 #include "nodes/homes/homes.h"
 #include "nodes/maintenance/recordings/pack_backlog.h"
 #include "nodes/maintenance/recordings/recordings.h"
@@ -20,16 +20,10 @@
 
 struct erase {
     struct recordings *recordings;
-    struct work work;
-    struct store_erase store;
-    struct store_list list;
-    void *folders;      /* tree of all that have had such media */
-    struct list queue;  /* those to look at */
-    struct folder *now; /* NULL: none */
-    struct bytes names; /* its files */
-    size_t at;
-    unsigned n_removing;
-    bool loaded, running, failed, idle;
+    struct routine routine;
+    void *folders;     /* tree of all that have had such media */
+    struct list queue; /* those to look at */
+    bool is_loaded, is_idle;
     struct metric *pending;
 };
 int erase_open(struct recordings *r, struct error *err);
@@ -38,25 +32,16 @@ void erase_broadcast(struct recordings *r, const char *channel, uint64_t broadca
 void erase_reload(struct recordings *r);
 /* For each object that the store has created or packed. */
 void erase_note_file(struct recordings *recordings, const char *object);
-void erase_close(struct recordings *r);
-/* Once it does not run. */
+/* After its routine is closed. */
 void erase_free(struct recordings *r);
 
 /* --- packer.c: packs the files of finished recordings on this node --- */
 
 struct packer {
     struct recordings *recordings;
-    struct work work;
+    struct routine routine;
     struct pack_backlog backlog;
-    char channel[NAME_LEN_MAX + 1];
-    uint64_t broadcast; /* the one that is being packed; 0: none */
-    struct store_list list;
-    struct bytes names; /* its files */
-    size_t at;
-    uint64_t n_packed; /* of these */
-    char object[STORE_OBJECT_NAME_MAX + 2];
-    uint64_t object_bytes, started_ns;
-    bool running; /* the store has a request */
+    const char *object; /* that the store is packing; NULL: none */
     struct bandwidth pace;
     struct log_throttle complaints;
     struct metric *files, *bytes, *errors, *rounds;
@@ -64,15 +49,14 @@ struct packer {
 int packer_open(struct recordings *r, struct error *err);
 /* As erase_note_file. */
 void packer_note_file(struct recordings *r, const char *object);
+/* After routine_close of its routine. */
 void packer_close(struct recordings *r);
-/* Once it does not run. */
-void packer_free(struct recordings *r);
 
 /* --- export.c, move.c --- */
 
 /* An erasure in the bucket has a queue of its own, so that it waits for no move. */
 extern const struct task_work export_work, move_work, bucket_erase_work;
-void recordings_log_task(const struct task *t, const char *event);
+void recordings_log_task(const struct task *t, const char *event, int status);
 
 /* --- retention.c: deletes what is too old or too much --- */
 
@@ -238,12 +222,9 @@ struct recordings {
     struct list use_queries;
     struct map due_reruns; /* of running.c, by channel */
     struct task_queue *exports, *moves, *erasures;
-    unsigned n_closing; /* queues */
-    bool stopping;
+    unsigned n_closing; /* queues and routines */
     void (*stop_cb)(void *data);
     void *stop_data;
 };
-/* The last thing on its way is over: ends the stop. */
-void recordings_maybe_stopped(struct recordings *r);
 
 #endif

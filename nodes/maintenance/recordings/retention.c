@@ -16,7 +16,7 @@
 
 #include "base/logging.h"
 #include "nodes/maintenance/recordings/recordings_priv.h"
-#include "nodes/runtime/calls/calls.h"
+#include "nodes/runtime/await.h"
 #include "nodes/runtime/serving.h"
 #include "nodes/site/site_limits.h"
 #include "proto/messages.h"
@@ -28,14 +28,7 @@
 #define ROUND_US 600000000ull
 #define RESTS    20 /* times as long as the last round */
 
-struct round {
-    struct survey survey;
-    size_t at;
-    uint64_t began_ns;
-    uint32_t view; /* the next partition of `lifecycle` with deletions to continue */
-    struct fanout *sizes;
-    int sizes_error;
-};
+#define WRITTEN 1
 
 /* --- When --- */
 
@@ -147,8 +140,14 @@ static void on_homes_changed(void *data)
 
 /* --- A round --- */
 
-/* False: there is nothing to write for it. */
-static bool write_record(struct task *t, const struct old *o, task_step_cb next)
+static int write_message(struct task *t, const struct old *o, const ProtobufCMessage *message)
+{
+    const int rc = task_write(t, VIEW_LIFECYCLE, o->channel, message);
+    return rc != 0 ? rc : WRITTEN;
+}
+
+/* Returns WRITTEN, 0 if there is nothing to write for it, or an error. */
+static int write_record(struct task *t, const struct old *o)
 {
     bool has_tasks = recording_supported(t->node->views, o->channel);
     if (o->deletes && views_support(t->node->views, VIEW_LIFECYCLE, o->channel, VIEW_RULES_2)) {
@@ -159,119 +158,80 @@ static bool write_record(struct task *t, const struct old *o, task_step_cb next)
         m.trash_offset = o->trash_offset;
         m.has_expired = views_support(t->node->views, VIEW_LIFECYCLE, o->channel, ORIGIN_RULES);
         m.limits_version = has_tasks ? o->limits_version : 0;
-        task_write(t, VIEW_LIFECYCLE, o->channel, &m.base, next);
-        return true;
+        return write_message(t, o, &m.base);
     }
     if (o->evicts) {
         Weir__LadderEvict m = WEIR__LADDER_EVICT__INIT;
         m.broadcast_id = o->broadcast;
         m.used_ms = o->used_ms;
-        task_write(t, VIEW_LIFECYCLE, o->channel, &m.base, next);
-        return true;
+        return write_message(t, o, &m.base);
     }
     if (o->moves && has_tasks) {
         Weir__TaskStep m = WEIR__TASK_STEP__INIT;
         m.broadcast_id = o->broadcast;
         m.kind = TASK_BUCKET;
-        task_write(t, VIEW_LIFECYCLE, o->channel, &m.base, next);
-        return true;
+        return write_message(t, o, &m.base);
     }
-    return false;
+    return 0;
 }
 
-static void on_applied(struct task *t);
-
-static void apply_choice(struct task *t)
+/* An eviction is repeated until nothing is left. A move of the recording follows then. */
+static int apply(struct task *t, struct old *o)
 {
-    struct round *round = t->state;
-    while (round->at < round->survey.n) {
-        if (write_record(t, &round->survey.list[round->at++], on_applied)) {
-            return;
+    int rc = write_record(t, o);
+    while (rc == WRITTEN && o->evicts && !o->deletes) {
+        if (t->write_verdict == VERDICT_DUPLICATE) {
+            log_info("ladder_evicted", "channel=%s broadcast=%016" PRIx64 " bytes=%" PRId64,
+                     o->channel, o->broadcast, MAX(o->cache_bytes, o->cache_disk_bytes));
         }
+        o->evicts = t->write_verdict == VERDICT_OK;
+        rc = write_record(t, o);
     }
-    task_end(t, 0);
-}
-
-/* The recording's turn is repeated until nothing is left. A move of it follows then. */
-static void on_evicted(struct task *t, struct old *o)
-{
-    struct round *round = t->state;
-    if (t->write_verdict == VERDICT_DUPLICATE) {
-        log_info("ladder_evicted", "channel=%s broadcast=%016" PRIx64 " bytes=%" PRId64, o->channel,
-                 o->broadcast, MAX(o->cache_bytes, o->cache_disk_bytes));
+    if (rc != WRITTEN) {
+        return rc;
     }
-    o->evicts = t->write_verdict == VERDICT_OK;
-    round->at--;
-}
-
-static void on_applied(struct task *t)
-{
-    const struct round *round = t->state;
-    struct old *o = &round->survey.list[round->at - 1];
-    if (o->evicts && !o->deletes) {
-        on_evicted(t, o);
-    } else if (t->write_verdict == VERDICT_OK && o->deletes) {
+    if (o->deletes && t->write_verdict == VERDICT_OK) {
         log_info("recording_deleted",
                  "channel=%s broadcast=%016" PRIx64 " ended_ms=%" PRId64 " bytes=%" PRIu64,
                  o->channel, o->broadcast, o->ended_ms, o->bytes);
     } else if (o->deletes && o->trash_offset != 0) { /* it was restored, or this clock is ahead */
         retention_plan(t->owner, FIRST_US);
     }
-    apply_choice(t);
+    return 0;
 }
 
-static void list_page(struct task *t)
-{
-    struct round *round = t->state;
-    struct retention *r = t->owner;
-    int rc = survey_page(&round->survey);
-    if (rc < 0) {
-        log_warn("retention_failed", "error=\"%s\"", error_name(rc));
-        task_end(t, rc);
-    } else if (rc > 0) {
-        task_slice_start(t, 0, list_page);
-    } else {
-        r->allowed_ns = round->began_ns + RESTS * (env_now_ns(t->node->env) - round->began_ns);
-        survey_choose(&round->survey);
-        survey_choose_for_disk(&round->survey, &r->recordings->space.shortage);
-        apply_choice(t);
-    }
-}
+struct sizes {
+    struct survey *survey;
+    int error;
+};
 
 static void on_sizes(void *data, uint32_t partition, int rc, const void *reply)
 {
-    const struct task *t = data;
-    struct round *round = t->state;
-    int error = rc != 0 ? rc : sizes_add(&round->survey, partition, reply);
+    struct sizes *sizes = data;
+    int error = rc != 0 ? rc : sizes_add(sizes->survey, partition, reply);
     if (error != 0) {
         log_warn("retention_failed", "partition=%u error=\"%s\"", partition, error_name(error));
-        round->sizes_error = error;
+        sizes->error = error;
     }
 }
 
-/* Without one partition, it is not known which recordings are the oldest. */
-static void on_all_sizes(void *data)
+static int choose_in_site(const struct task *t, struct survey *survey)
 {
-    struct task *t = data;
-    struct round *round = t->state;
-    if (round->sizes_error != 0) {
-        task_end(t, round->sizes_error);
-        return;
-    }
-    survey_choose_by_size(&round->survey);
-    apply_choice(t);
-}
-
-static void request_sizes(struct task *t)
-{
-    struct round *round = t->state;
     const Weir__RecordingSizesRequest request = WEIR__RECORDING_SIZES_REQUEST__INIT;
-    const struct fanout_events events = {.data = t, .each = on_sizes, .done = on_all_sizes};
-    if (round->survey.site.retain_gib == 0) {
-        task_end(t, 0);
-    } else if (fanout_start(t->node, &request.base, &events, &round->sizes) != 0) {
-        task_end(t, WEIR_ENOMEM);
+    struct sizes sizes = {.survey = survey};
+    if (survey->site.retain_gib == 0) {
+        return 0;
     }
+    const int rc = await_fanout(t->node, &request.base,
+                                (struct fanout_events){.data = &sizes, .each = on_sizes});
+    if (rc != 0) {
+        return rc;
+    }
+    if (sizes.error != 0) { /* without one partition, it is not known which are the oldest */
+        return sizes.error;
+    }
+    survey_choose_by_size(survey);
+    return 0;
 }
 
 static int take_left(void *data, const char *channel, uint64_t broadcast, bool more)
@@ -282,60 +242,90 @@ static int take_left(void *data, const char *channel, uint64_t broadcast, bool m
     return more;
 }
 
-static void continue_deletions(struct task *t)
+/* Writes the next record of a long deletion. Results as write_record. */
+static int continue_deletion(struct task *t, uint32_t view)
+{
+    struct old left;
+    if (copies_find_pending(t->node->views, view, left.channel) == 1) {
+        const Weir__CopiesCut m = WEIR__COPIES_CUT__INIT;
+        return write_message(t, &left, &m.base);
+    }
+    if (lifecycle_deleted(t->node->views, view, 0, take_left, &left) == 1) {
+        return write_record(t, &left);
+    }
+    return 0;
+}
+
+/* In the partitions of `lifecycle` that belong to one of the homes, from `view` on. */
+static int finish_deletions(struct task *t, uint32_t view)
+{
+    for (;;) {
+        const int rc = continue_deletion(t, view);
+        if (rc < 0) {
+            return rc;
+        }
+        if (rc == WRITTEN) {
+            continue;
+        }
+        view += homes_partitions(t->node->homes);
+        if (view >= views_partitions(t->node->views, VIEW_LIFECYCLE)) {
+            return 0;
+        }
+        const int slept = fiber_sleep(0);
+        if (slept != 0) {
+            return slept;
+        }
+    }
+}
+
+static int choose_in_partition(struct task *t, struct survey *survey)
 {
     struct retention *r = t->owner;
-    struct round *round = t->state;
-    struct old left;
-    if (copies_find_pending(t->node->views, round->view, left.channel) == 1) {
-        const Weir__CopiesCut m = WEIR__COPIES_CUT__INIT;
-        task_write(t, VIEW_LIFECYCLE, left.channel, &m.base, continue_deletions);
-        return;
-    }
-    if (lifecycle_deleted(t->node->views, round->view, 0, take_left, &left) == 1 &&
-        write_record(t, &left, continue_deletions)) {
-        return;
-    }
-    round->view += homes_partitions(t->node->homes);
-    if (round->view < views_partitions(t->node->views, VIEW_LIFECYCLE)) {
-        task_slice_start(t, 0, continue_deletions);
-        return;
+    int rc = finish_deletions(t, survey->place.partition);
+    if (rc != 0) {
+        return rc;
     }
     r->left = false;
-    round->began_ns = env_now_ns(t->node->env);
-    round->survey.site = site_limits(t->node);
-    task_slice_start(t, 0, list_page);
+    const uint64_t began_ns = env_now_ns(t->node->env);
+    survey->site = site_limits(t->node);
+    do {
+        rc = fiber_sleep(0);
+        if (rc != 0) {
+            return rc;
+        }
+        rc = survey_page(survey);
+    } while (rc > 0);
+    if (rc < 0) {
+        log_warn("retention_failed", "error=\"%s\"", error_name(rc));
+        return rc;
+    }
+    r->allowed_ns = began_ns + RESTS * (env_now_ns(t->node->env) - began_ns);
+    survey_choose(survey);
+    survey_choose_for_disk(survey, &r->recordings->space.shortage);
+    return 0;
 }
 
-static void round_start(struct task *t)
+static int run_round(struct task *t)
 {
     struct retention *r = t->owner;
-    struct round *round = t->state;
+    struct survey survey;
     *wanted_of(r, t->channel) = false;
     retention_plan(r, ROUND_US);
-    survey_init(&round->survey, r, partition_of(t->node, t->channel));
-    if (round->survey.partition == SURVEY_ALL) {
-        request_sizes(t);
-    } else {
-        round->view = round->survey.place.partition;
-        continue_deletions(t);
+    survey_init(&survey, r, partition_of(t->node, t->channel));
+    int rc = survey.partition == SURVEY_ALL ? choose_in_site(t, &survey)
+                                            : choose_in_partition(t, &survey);
+    for (size_t i = 0; rc == 0 && i < survey.n; i++) {
+        rc = apply(t, &survey.list[i]);
     }
-}
-
-static void round_cleanup(struct task *t)
-{
-    struct round *round = t->state;
-    fanout_cancel(&round->sizes);
-    free(round->survey.list);
+    free(survey.list);
+    return rc;
 }
 
 static const struct task_work round_work = {.kind = TASK_RETENTION,
                                             .running_max = 1,
                                             .unclaimed_ms = 500,
-                                            .state_size = sizeof(struct round),
                                             .wanted = is_wanted,
-                                            .start = round_start,
-                                            .cleanup = round_cleanup};
+                                            .run = run_round};
 
 int retention_open(struct recordings *recordings, struct error *err)
 {

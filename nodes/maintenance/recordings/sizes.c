@@ -6,14 +6,15 @@
 #include "nodes/runtime/calls/calls.h"
 #include "views/recording/use.h"
 
-#define CLIPPED_PER_SLICE 16
+#define CLIPPED_PER_TURN 16
 
+/* A call that is being served, on its own fiber. */
 struct listing {
     struct list link;
-    struct work work;
+    struct fiber *fiber;
+    struct retention *retention;
     struct incoming *in;
-    struct survey survey;
-    struct lifecycle_place clips;
+    const Weir__RecordingSizesRequest *request;
 };
 
 int sizes_add(struct survey *s, uint32_t partition, const Weir__RecordingSizesReply *reply)
@@ -80,18 +81,6 @@ static int send_reply(struct incoming *in, const struct survey *s)
     return rc;
 }
 
-/* The end of the call frees the listing. */
-static void end_listing(struct listing *l, bool is_complete)
-{
-    const struct survey survey = l->survey;
-    list_remove(&l->link);
-    work_close(&l->work);
-    if (!is_complete || send_reply(l->in, &survey) != 0) {
-        call_fail(l->in, WEIR_EUNAVAILABLE);
-    }
-    free(survey.list);
-}
-
 static int add_clips(void *data, const char *channel, int64_t bytes)
 {
     struct survey *s = data;
@@ -110,61 +99,68 @@ static int add_clips(void *data, const char *channel, int64_t bytes)
     return 0;
 }
 
-static void list_clips(struct work *work)
+static int list_clips(struct survey *s, uint32_t first_partition)
 {
-    struct listing *l = work->data;
-    const struct node *node = l->survey.node;
-    if (l->survey.site.retain_gib == 0 ||
-        l->clips.partition >= views_partitions(node->views, VIEW_LIFECYCLE)) {
-        end_listing(l, views_current(node->views));
-        return;
+    const struct node *node = s->node;
+    struct lifecycle_place place = {.partition = first_partition};
+    for (;;) {
+        int rc = fiber_sleep(0);
+        if (rc != 0 || s->site.retain_gib == 0 ||
+            place.partition >= views_partitions(node->views, VIEW_LIFECYCLE)) {
+            return rc;
+        }
+        rc = storage_kept_by_clips(node->views, &place, CLIPPED_PER_TURN, add_clips, s);
+        if (rc < 0) {
+            return rc;
+        }
+        if (rc == 0) {
+            const uint32_t next = place.partition + homes_partitions(node->homes);
+            place = (struct lifecycle_place){.partition = next};
+        }
     }
-    int rc =
-        storage_kept_by_clips(node->views, &l->clips, CLIPPED_PER_SLICE, add_clips, &l->survey);
-    if (rc < 0) {
-        end_listing(l, false);
-        return;
-    }
-    if (rc == 0) {
-        const uint32_t next = l->clips.partition + homes_partitions(node->homes);
-        l->clips = (struct lifecycle_place){.partition = next};
-    }
-    work_start(work, 0, list_clips);
 }
 
-static void list_page(struct work *work)
+static int list_recordings(struct survey *s)
 {
-    struct listing *l = work->data;
-    int rc = survey_page(&l->survey);
+    const uint32_t first_partition = s->place.partition;
+    int rc = 0;
+    do {
+        rc = fiber_sleep(0);
+        if (rc != 0) {
+            return rc;
+        }
+        rc = survey_page(s);
+    } while (rc > 0);
     if (rc < 0) {
-        end_listing(l, false);
-    } else if (rc > 0) {
-        work_start(work, 0, list_page);
-    } else {
-        survey_choose(&l->survey);
-        work_start(work, 0, list_clips);
+        return rc;
     }
+    survey_choose(s);
+    return list_clips(s, first_partition);
+}
+
+static void serve(void *data)
+{
+    struct listing l = *(const struct listing *)data;
+    struct survey survey;
+    l.fiber = fiber_current();
+    survey_init(&survey, l.retention, l.request->partition);
+    survey_propose(&survey, l.request->proposed);
+    list_push_back(&l.retention->listings, &l.link);
+    const int rc = list_recordings(&survey);
+    list_remove(&l.link);
+    if (rc != 0 || !views_current(survey.node->views) || send_reply(l.in, &survey) != 0) {
+        call_fail(l.in, WEIR_EUNAVAILABLE);
+    }
+    free(survey.list);
 }
 
 static void on_request(void *data, struct incoming *in, const void *request)
 {
-    struct retention *r = data;
-    const Weir__RecordingSizesRequest *m = request;
-    struct listing *l = call_state(in, sizeof(*l));
-    if (l == NULL) {
-        return;
+    struct listing l = {.retention = data, .in = in, .request = request};
+    const int rc = fiber_start(l.retention->recordings->node->env, serve, &l);
+    if (rc != 0) {
+        call_fail(in, rc);
     }
-    if (work_init(r->recordings->node->env, &l->work) != 0) {
-        call_fail(in, WEIR_ENOMEM);
-        return;
-    }
-    l->in = in;
-    l->work.data = l;
-    survey_init(&l->survey, r, m->partition);
-    survey_propose(&l->survey, m->proposed);
-    l->clips = l->survey.place;
-    list_push_back(&r->listings, &l->link);
-    work_start(&l->work, 0, list_page);
 }
 
 void sizes_open(struct retention *r)
@@ -176,6 +172,7 @@ void sizes_open(struct retention *r)
 void sizes_close(struct retention *r)
 {
     while (!list_empty(&r->listings)) {
-        end_listing(list_entry(r->listings.next, struct listing, link), false);
+        fiber_cancel(
+            list_entry(r->listings.next, struct listing, link)->fiber); /* it only sleeps */
     }
 }

@@ -10,34 +10,74 @@
 
 #define BARRIER_MS 1500 /* then the view counts as it is */
 
+/* A call that is being served, on its own fiber. */
 struct query {
     struct list link;
-    struct recordings *recordings;
-    struct incoming *in; /* NULL: it has ended, and only waits for its barriers */
-    struct work work;
-    bool is_of_disk; /* it reads all served partitions */
+    struct fiber *fiber;
+    struct recordings *recordings; /* may be gone after a cancellation */
+    struct incoming *in;           /* NULL: the call has ended */
+    bool is_of_disk;               /* it reads all served partitions */
     struct tally_reading reading;
     int64_t wanted; /* of the disk */
-    Weir__DiskRoomReply disk;
-    unsigned n_waiting;
-    struct view_catch_up barriers[]; /* by partition of `lifecycle` */
 };
 
 /* `reply` NULL: it has failed. */
-static void end_query(struct query *q, const ProtobufCMessage *reply)
+static void end_call(struct query *q, const ProtobufCMessage *reply)
 {
     list_remove(&q->link);
-    work_close(&q->work);
     if (reply != NULL) {
         call_reply(q->in, reply);
     } else {
         call_fail(q->in, WEIR_EUNAVAILABLE);
     }
     q->in = NULL;
-    if (q->n_waiting == 0) {
-        free(q);
-    }
 }
+
+static void on_caught_up(struct view_catch_up *barrier, int status)
+{
+    (void)status;
+    fiber_end_operation(barrier->data);
+}
+
+/* With all its partitions at once. Returns in a turn of the loop's budget. */
+static int catch_up(const struct query *q)
+{
+    const struct node *node = q->recordings->node;
+    const uint32_t n = views_partitions(node->views, VIEW_LIFECYCLE);
+    struct view_catch_up *barriers = calloc((size_t)n + 1, sizeof(*barriers));
+    if (barriers == NULL) {
+        return WEIR_ENOMEM;
+    }
+    for (uint32_t i = 0; i < n; i++) {
+        const bool is_read = q->is_of_disk ? node_serves(node, VIEW_LIFECYCLE, i)
+                                           : homes_covers(node->homes, q->reading.partition, n, i);
+        if (!is_read || fiber_begin_operation(q->fiber) != 0) {
+            continue;
+        }
+        barriers[i] = (struct view_catch_up){.data = q->fiber, .patience_ms = BARRIER_MS};
+        if (views_catch_up_partition(node->views, VIEW_LIFECYCLE, i, &barriers[i], on_caught_up) !=
+            0) {
+            fiber_end_operation(q->fiber);
+        }
+    }
+    fiber_await("catch-up");
+    free(barriers);
+    return fiber_sleep(0);
+}
+
+/* Returns the error of a wait. That of the tally is in *ret_status. */
+static int read_partition(const struct query *q, struct tally_reading *reading, int *ret_status)
+{
+    while ((*ret_status = tally_read(q->recordings->tally, reading)) == 1) {
+        const int rc = fiber_pace();
+        if (rc != 0) {
+            return rc;
+        }
+    }
+    return 0;
+}
+
+/* --- storage_use --- */
 
 static Weir__StorageBytes message_of(const struct storage_use *use)
 {
@@ -52,38 +92,24 @@ static Weir__StorageBytes message_of(const struct storage_use *use)
     return m;
 }
 
-static void reply_use(struct query *q)
+static int reply_use(struct query *q)
 {
+    int status = 0;
+    const int rc = read_partition(q, &q->reading, &status);
+    if (rc != 0 || status != 0) {
+        return rc != 0 ? rc : status;
+    }
     Weir__StorageUseReply reply = WEIR__STORAGE_USE_REPLY__INIT;
     Weir__StorageBytes own = message_of(&q->reading.own), all = message_of(&q->reading.all);
     struct disk_space disk;
     reply.own = &own;
     reply.all = q->reading.wants_all ? &all : NULL;
     reply.disk_bytes = disk_space_get(&disk) ? disk.total_bytes : 0;
-    end_query(q, &reply.base);
+    end_call(q, &reply.base);
+    return 0;
 }
 
-static void read_slice(struct work *work);
-
-/* Counting the cache reads all recordings of this node once, so only a tight disk does that. The
- * pending bytes count twice, because an upload gets only a part of what they leave. */
-static void reply_disk(struct query *q)
-{
-    struct disk_room room;
-    if (!space_room(q->recordings->node->config, &room)) {
-        end_query(q, NULL);
-        return;
-    }
-    if (!q->reading.wants_all && room.free - (2 * q->disk.pending) - room.headroom < q->wanted) {
-        q->reading = (struct tally_reading){.owner = q->reading.owner, .wants_all = true};
-        weir__disk_room_reply__init(&q->disk);
-        work_start(&q->work, 0, read_slice);
-        return;
-    }
-    q->disk.free = room.free;
-    q->disk.headroom = room.headroom;
-    end_query(q, &q->disk.base);
-}
+/* --- disk_room --- */
 
 static bool can_evict(const struct node *node, uint32_t partition)
 {
@@ -91,90 +117,86 @@ static bool can_evict(const struct node *node, uint32_t partition)
     return n > 0 && views_rules(node->views, VIEW_LIFECYCLE, partition % n) >= LADDER_CACHE_RULES;
 }
 
-/* As tally_read. A partition that can't be read adds nothing: the free space still counts. */
-static int read_disk(struct query *q)
+/* A partition that can't be read adds nothing: the free space still counts. */
+static int read_disk(const struct query *q, bool counts_cache, Weir__DiskRoomReply *ret_disk)
 {
     const struct node *node = q->recordings->node;
-    struct tally_reading *r = &q->reading;
-    if (tally_read(q->recordings->tally, r) == 1) {
-        return 1;
-    }
-    q->disk.pending += r->all.pending;
-    q->disk.own_pending += r->own.pending;
-    if (r->wants_all && can_evict(node, r->partition)) {
-        q->disk.evictable += r->all.cached_on_disks;
-    }
-    *r = (struct tally_reading){r->partition + 1, r->owner, .wants_all = r->wants_all};
-    return r->partition < homes_partitions(node->homes);
-}
-
-static void read_slice(struct work *work)
-{
-    struct query *q = work->data;
-    int rc = 0;
-    do {
-        rc = q->is_of_disk ? read_disk(q) : tally_read(q->recordings->tally, &q->reading);
-    } while (rc == 1 && work_has_time(work));
-    if (rc == 1) {
-        work_start(work, 0, read_slice);
-    } else if (rc != 0) {
-        end_query(q, NULL);
-    } else if (q->is_of_disk) {
-        reply_disk(q);
-    } else {
-        reply_use(q);
-    }
-}
-
-static void on_caught_up(struct view_catch_up *barrier, int status)
-{
-    struct query *q = barrier->data;
-    (void)status;
-    if (--q->n_waiting > 0) {
-        return;
-    }
-    if (q->in == NULL) {
-        free(q);
-    } else {
-        work_start(&q->work, 0, read_slice);
-    }
-}
-
-static void start_query(struct recordings *r, struct incoming *in, struct tally_reading reading,
-                        const Weir__DiskRoomRequest *of_disk)
-{
-    const bool is_of_disk = of_disk != NULL;
-    const struct node *node = r->node;
-    const uint32_t n = views_partitions(node->views, VIEW_LIFECYCLE);
-    if (!name_valid(reading.owner)) {
-        call_fail(in, WEIR_EINVAL);
-        return;
-    }
-    struct query *q = calloc(1, sizeof(*q) + (n * sizeof(q->barriers[0])));
-    if (q == NULL || work_init(node->env, &q->work) != 0) {
-        free(q);
-        call_fail(in, WEIR_ENOMEM);
-        return;
-    }
-    q->recordings = r;
-    q->in = in;
-    q->work.data = q;
-    q->is_of_disk = is_of_disk;
-    q->wanted = is_of_disk ? of_disk->wanted : 0;
-    q->reading = reading;
-    weir__disk_room_reply__init(&q->disk);
-    list_push_back(&r->use_queries, &q->link);
-    for (uint32_t i = 0; i < n; i++) {
-        const bool is_read = is_of_disk ? node_serves(node, VIEW_LIFECYCLE, i)
-                                        : homes_covers(node->homes, reading.partition, n, i);
-        q->barriers[i] = (struct view_catch_up){.data = q, .patience_ms = BARRIER_MS};
-        if (is_read && views_catch_up_partition(node->views, VIEW_LIFECYCLE, i, &q->barriers[i],
-                                                on_caught_up) == 0) {
-            q->n_waiting++;
+    struct disk_room room;
+    weir__disk_room_reply__init(ret_disk);
+    for (uint32_t p = 0; p < homes_partitions(node->homes); p++) {
+        struct tally_reading r = {p, q->reading.owner, .wants_all = counts_cache};
+        int status = 0;
+        int rc = fiber_pace();
+        if (rc != 0) {
+            return rc;
+        }
+        rc = read_partition(q, &r, &status);
+        if (rc != 0) {
+            return rc;
+        }
+        ret_disk->pending += r.all.pending;
+        ret_disk->own_pending += r.own.pending;
+        if (counts_cache && can_evict(node, p)) {
+            ret_disk->evictable += r.all.cached_on_disks;
         }
     }
-    if (q->n_waiting == 0) {
-        work_start(&q->work, 0, read_slice);
+    if (!space_room(node->config, &room)) {
+        return WEIR_EUNAVAILABLE;
+    }
+    ret_disk->free = room.free;
+    ret_disk->headroom = room.headroom;
+    return 0;
+}
+
+/* Counting the cache reads all recordings of this node once, so only a tight disk does that. The
+ * pending bytes count twice, because an upload gets only a part of what they leave. */
+static int reply_disk(struct query *q)
+{
+    Weir__DiskRoomReply disk;
+    int rc = read_disk(q, false, &disk);
+    if (rc != 0) {
+        return rc;
+    }
+    if (disk.free - (2 * disk.pending) - disk.headroom < q->wanted) {
+        rc = read_disk(q, true, &disk);
+        if (rc != 0) {
+            return rc;
+        }
+    }
+    end_call(q, &disk.base);
+    return 0;
+}
+
+/* --- Serving --- */
+
+static int answer(struct query *q)
+{
+    const int rc = catch_up(q);
+    if (rc != 0) {
+        return rc;
+    }
+    return q->is_of_disk ? reply_disk(q) : reply_use(q);
+}
+
+static void serve(void *data)
+{
+    struct query q = *(const struct query *)data;
+    q.fiber = fiber_current();
+    list_push_back(&q.recordings->use_queries, &q.link);
+    if (answer(&q) != 0 && q.in != NULL) {
+        end_call(&q, NULL);
+    }
+}
+
+static void start_query(struct query q)
+{
+    if (!name_valid(q.reading.owner)) {
+        call_fail(q.in, WEIR_EINVAL);
+        return;
+    }
+    const int rc = fiber_start(q.recordings->node->env, serve, &q);
+    if (rc != 0) {
+        call_fail(q.in, rc);
     }
 }
 
@@ -183,13 +205,17 @@ static void on_use_request(void *data, struct incoming *in, const void *request)
     const Weir__StorageUseRequest *m = request;
     const struct tally_reading reading = {
         .partition = m->partition, .owner = m->owner, .wants_all = m->wants_all};
-    start_query(data, in, reading, NULL);
+    start_query((struct query){.recordings = data, .in = in, .reading = reading});
 }
 
 static void on_disk_request(void *data, struct incoming *in, const void *request)
 {
     const Weir__DiskRoomRequest *m = request;
-    start_query(data, in, (struct tally_reading){.owner = m->owner}, m);
+    start_query((struct query){.recordings = data,
+                               .in = in,
+                               .is_of_disk = true,
+                               .reading.owner = m->owner,
+                               .wanted = m->wanted});
 }
 
 int use_calls_open(struct recordings *r, struct error *err)
@@ -211,7 +237,9 @@ void use_calls_close(struct recordings *r)
     }
     LIST_FOREACH_SAFE(it, next, &r->use_queries)
     {
-        end_query(list_entry(it, struct query, link), NULL);
+        struct query *q = list_entry(it, struct query, link);
+        end_call(q, NULL);
+        fiber_cancel(q->fiber); /* it may still wait for its barriers */
     }
     tally_free(r->tally);
 }

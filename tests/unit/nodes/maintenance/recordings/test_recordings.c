@@ -315,11 +315,12 @@ int __wrap_recordings_stored_in(struct views *views, struct lifecycle_place *pla
 }
 
 static store_put_cb pack_cb;
+static void *pack_data;
 
 static void fail_packing(struct env_defer *d)
 {
     (void)d;
-    pack_cb(&recordings->packer, pack_error);
+    pack_cb(pack_data, pack_error);
     pack_error = 0;
 }
 
@@ -331,6 +332,7 @@ int __wrap_store_pack(struct store *store, const char *object, uint64_t *ret_byt
         return __real_store_pack(store, object, ret_bytes, cb, data);
     }
     pack_cb = cb;
+    pack_data = data;
     env_defer(env, &defer, fail_packing);
     return 0;
 }
