@@ -278,159 +278,127 @@ static bool is_wanted(const struct task *t)
     return t->stored.exists || (lane != NULL && lane->state == LANE_OFFERED);
 }
 
-/* The state of a task. */
-struct copying {
+struct batch {
     struct lane ahead; /* the lane, once the batch is written */
     struct bridge_event event;
-    struct screening *screening; /* NULL: the event waits for no shared bans */
-    uint64_t began_ns;
-    size_t n; /* of the batch */
+    int found; /* by the last find_missing */
+    size_t n;
     int64_t numbers[BATCH_EVENTS];
     struct task_record records[BATCH_EVENTS];
 };
 
-static void copy_next(struct task *t);
-
 /* If a view was replaced meanwhile, the lane has gone back, and the batch's position is void. */
-static void advance_lane(struct lane *lane, const struct copying *c)
+static void advance_lane(struct lane *lane, const struct batch *batch)
 {
-    if (lane->position.resets == c->ahead.position.resets) {
-        lane->next = c->ahead.next;
+    if (lane->position.resets == batch->ahead.position.resets) {
+        lane->next = batch->ahead.next;
     }
 }
 
-static void on_copied(struct task *t)
+/* Such an event stays rejected: an entry stays booked, without a notice. */
+static void log_rejected(const struct lane *lane, const struct batch *batch)
 {
-    struct lane *lane = lane_of(t);
-    struct copying *c = t->state;
-    if (lane == NULL) {
-        task_end(t, 0);
-        return;
-    }
-    for (size_t i = 0; i < c->n; i++) {
-        enum verdict verdict = c->records[i].verdict;
+    for (size_t i = 0; i < batch->n; i++) {
+        enum verdict verdict = batch->records[i].verdict;
         if (verdict != VERDICT_OK && verdict != VERDICT_DUPLICATE) {
-            /* It stays rejected: an entry stays booked, without a notice. */
             log_warn("bridge_rejected", "topic=%s partition=%u number=%lld verdict=%s",
-                     view_topic_names[lane->topic], lane->partition, (long long)c->numbers[i],
+                     view_topic_names[lane->topic], lane->partition, (long long)batch->numbers[i],
                      verdict_name(verdict));
         }
     }
-    advance_lane(lane, c);
-    copy_next(t);
 }
 
-static void add_to_batch(struct copying *c)
+static void add_to_batch(struct batch *batch)
 {
-    struct task_record *record = &c->records[c->n];
-    text_copy(record->key, sizeof(record->key), c->event.room);
-    record->value = c->event.record;
-    bytes_init(&c->event.record, RECORD_BYTES_MAX);
-    c->numbers[c->n++] = c->event.number;
-    c->ahead.next = c->event.number + 1;
+    struct task_record *record = &batch->records[batch->n];
+    text_copy(record->key, sizeof(record->key), batch->event.room);
+    record->value = batch->event.record;
+    bytes_init(&batch->event.record, RECORD_BYTES_MAX);
+    batch->numbers[batch->n++] = batch->event.number;
+    batch->ahead.next = batch->event.number + 1;
 }
 
 /* What the ledger's next entry needs can depend on the records of those before it. */
-static bool is_batch_full(const struct copying *c)
+static bool is_batch_full(const struct batch *batch)
 {
-    return c->n > 0 && (c->ahead.topic == VIEW_LEDGER || c->n == BATCH_EVENTS ||
-                        c->ahead.next - c->numbers[0] >= BATCH_WALK);
+    return batch->n > 0 && (batch->ahead.topic == VIEW_LEDGER || batch->n == BATCH_EVENTS ||
+                            batch->ahead.next - batch->numbers[0] >= BATCH_WALK);
 }
 
-static void write_batch(struct task *t)
+/* It has not waited if the batch stays empty. */
+static int fill_batch(const struct bridge *b, struct batch *batch)
 {
-    struct copying *c = t->state;
-    task_write_all(t, c->ahead.target, c->records, c->n, on_copied);
-}
-
-static void fill_batch(struct task *t);
-
-static void on_screened(void *task, bool is_banned)
-{
-    struct task *t = task;
-    struct copying *c = t->state;
-    int rc = is_banned ? bridge_source_hide(&c->event) : 0;
-    c->screening = NULL;
-    if (rc != 0) {
-        task_end(t, rc);
-        return;
+    const struct node *node = b->api->node;
+    const uint64_t began_ns = env_now_ns(node->env);
+    while (!is_batch_full(batch)) {
+        bytes_close(&batch->event.record);
+        batch->found = find_missing(b, &batch->ahead, &batch->event);
+        if (batch->found != FOUND_MISSING) {
+            return 0;
+        }
+        const bool is_screened = screening_is_needed(node, &batch->event);
+        const int rc = is_screened ? screening_hide_if_banned(b->api, &batch->event) : 0;
+        if (rc != 0) {
+            return rc;
+        }
+        add_to_batch(batch);
+        if (is_screened && env_now_ns(node->env) - began_ns >= SCREENING_NS) {
+            return 0;
+        }
     }
-    add_to_batch(c);
-    if (env_now_ns(t->node->env) - c->began_ns >= SCREENING_NS) {
-        write_batch(t);
-    } else {
-        fill_batch(t);
-    }
+    return 0;
 }
 
 /* If another holder has copied many events, the task ends, and this node's walk continues in
- * slices. */
-static void end_copying(struct task *t, int found)
+ * slices. The lanes may be replaced at each wait. */
+static int copy_batches(struct task *t, struct batch *batch)
 {
     struct lane *lane = lane_of(t);
-    if (lane != NULL) {
-        advance_lane(lane, t->state);
+    while (lane != NULL) {
+        batch->ahead = *lane;
+        batch->n = 0;
+        int rc = fill_batch(t->owner, batch);
+        if (rc != 0) {
+            return rc;
+        }
+        if (batch->n == 0) {
+            advance_lane(lane, batch);
+            return MIN(batch->found, 0);
+        }
+        rc = task_write_all(t, batch->ahead.target, batch->records, batch->n);
+        if (rc != 0) {
+            return rc;
+        }
+        lane = lane_of(t);
+        if (lane != NULL) {
+            log_rejected(lane, batch);
+            advance_lane(lane, batch);
+        }
     }
-    task_end(t, found < 0 ? found : 0);
+    return 0;
 }
 
-static void fill_batch(struct task *t)
+static int copy_events(struct task *t)
 {
-    const struct bridge *b = t->owner;
-    struct copying *c = t->state;
-    while (!is_batch_full(c)) {
-        bytes_close(&c->event.record);
-        int found = find_missing(b, &c->ahead, &c->event);
-        if (found != FOUND_MISSING && c->n == 0) {
-            end_copying(t, found);
-            return;
-        }
-        if (found != FOUND_MISSING) {
-            break;
-        }
-        if (screening_is_needed(b->api->node, &c->event)) {
-            if (screening_start(b->api, &c->event, on_screened, t, &c->screening) != 0) {
-                task_end(t, WEIR_ENOMEM);
-            }
-            return;
-        }
-        add_to_batch(c);
+    struct batch *batch = calloc(1, sizeof(*batch));
+    if (batch == NULL) {
+        return WEIR_ENOMEM;
     }
-    write_batch(t);
-}
-
-static void copy_next(struct task *t)
-{
-    struct copying *c = t->state;
-    const struct lane *lane = lane_of(t);
-    if (lane == NULL) {
-        task_end(t, 0);
-        return;
+    const int rc = copy_batches(t, batch);
+    bytes_close(&batch->event.record);
+    for (size_t i = 0; i < batch->n; i++) {
+        bytes_close(&batch->records[i].value);
     }
-    c->ahead = *lane;
-    c->began_ns = env_now_ns(t->node->env);
-    c->n = 0;
-    fill_batch(t);
-}
-
-static void cleanup(struct task *t)
-{
-    struct copying *c = t->state;
-    screening_cancel(c->screening);
-    bytes_close(&c->event.record);
-    for (size_t i = 0; i < c->n; i++) {
-        bytes_close(&c->records[i].value);
-    }
+    free(batch);
+    return rc;
 }
 
 static const struct task_work copy_work = {.kind = TASK_BRIDGE,
                                            .running_max = AT_ONCE,
                                            .unclaimed_ms = UNCLAIMED_MS,
-                                           .state_size = sizeof(struct copying),
                                            .load = load,
                                            .wanted = is_wanted,
-                                           .start = copy_next,
-                                           .cleanup = cleanup};
+                                           .run = copy_events};
 
 static int bridge_start(struct api *api, struct error *err)
 {

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/fiber/routine.h"
 #include "nodes/api/bridge/position.h"
 #include "nodes/api/bridge/source.h"
 #include "nodes/api/homes.h"
@@ -29,15 +30,10 @@ struct outbox {
 
 struct raids {
     struct api *api;
-    struct work work;
+    struct routine pass;      /* over one outbox */
+    enum outbox_state sought; /* the next pass takes an outbox in this state */
+    uint32_t partition;       /* of the last pass */
     struct outbox outboxes[CONFIG_PARTITIONS_MAX];
-    /* The pass over one outbox */
-    uint32_t partition;
-    int64_t number;  /* of the next event */
-    uint32_t target; /* partition of the homes, of the event under way */
-    bool is_left_out[CONFIG_PARTITIONS_MAX];
-    bool is_passing, has_gap, is_asking, is_delivered;
-    bool is_freed;
 };
 
 /* --- At the room's home --- */
@@ -82,33 +78,9 @@ const struct api_home_step home_copy_event = {
 
 /* --- At the homes of the outbox --- */
 
-static void go_on(struct work *work);
-
-static void end_event(struct raids *r, bool is_delivered)
+static void ask_home(struct api_request *req, void *ret_is_delivered)
 {
-    r->is_left_out[r->target] = !is_delivered;
-    r->has_gap = r->has_gap || !is_delivered;
-    if (!r->has_gap) {
-        r->outboxes[r->partition].next = r->number;
-    }
-    work_start(&r->work, 0, go_on);
-}
-
-static void on_request_freed(void *raids)
-{
-    struct raids *r = raids;
-    r->is_asking = false;
-    if (r->is_freed) {
-        free(r);
-    } else {
-        end_event(r, r->is_delivered);
-    }
-}
-
-static void ask_home(struct api_request *req, void *raids)
-{
-    struct raids *r = raids;
-    r->is_delivered = api_ask_home(req, &home_copy_event, req->name) != NULL;
+    *(bool *)ret_is_delivered = api_ask_home(req, &home_copy_event, req->name) != NULL;
 }
 
 static json_t *event_json(struct api_request *req, const Weir__ChatRecord *event)
@@ -124,89 +96,101 @@ static json_t *event_json(struct api_request *req, const Weir__ChatRecord *event
         JSON_TEXT("record", sodium_bin2base64((char *)packed + n, size, packed, n, BASE64)));
 }
 
-static void deliver(struct raids *r, const Weir__ChatRecord *event)
+static bool deliver(struct api *api, const Weir__ChatRecord *event)
 {
-    r->number = event->copy->number + 1;
-    r->target = homes_partition(r->api->node->homes, event->room);
-    struct api_request *req =
-        r->is_left_out[r->target] ? NULL : api_request_new(r->api, &api_no_route);
+    bool is_delivered = false;
+    struct api_request *req = api_request_new(api, &api_no_route);
     if (req == NULL) {
-        end_event(r, false);
-        return;
+        return false;
     }
     api_name_parse(event->room, req->name);
     req->body = api_own_json(req, event_json(req, event));
-    r->is_asking = true;
-    r->is_delivered = false;
-    (void)api_own(req, r, on_request_freed);
-    api_request_start_with(req, ask_home, r);
+    (void)api_request_run_here(req, ask_home, &is_delivered);
+    return is_delivered;
 }
 
-/* The outboxes take turns. False: none needs a pass. */
-static bool begin_pass(struct raids *r, enum outbox_state state)
+/* False: an event is left for a later pass. */
+static bool deliver_outbox(struct raids *r, uint32_t partition)
+{
+    const struct node *node = r->api->node;
+    struct outbox *outbox = &r->outboxes[partition];
+    bool is_left_out[CONFIG_PARTITIONS_MAX] = {false}; /* by partition of the homes */
+    bool has_gap = false;
+    int64_t number = outbox->next;
+    while (node_serves(node, VIEW_CHAT, partition)) {
+        Weir__ChatRecord *event = NULL;
+        const int rc = outbox_from(node->views, VIEW_CHAT, partition, number, &event);
+        if (rc != 0) {
+            return rc == WEIR_ENOTFOUND && !has_gap;
+        }
+        event->copy->posted_ms = 0; /* only outboxes have it */
+        number = event->copy->number + 1;
+        const uint32_t target = homes_partition(node->homes, event->room);
+        if (is_left_out[target] || !deliver(r->api, event)) {
+            is_left_out[target] = has_gap = true;
+        }
+        release_record(event);
+        if (!has_gap) {
+            outbox->next = number;
+        }
+        if (fiber_sleep(0) != 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* The outboxes take turns. NULL: none needs a pass. */
+static struct outbox *choose_outbox(struct raids *r)
 {
     uint32_t n = views_partitions(r->api->node->views, VIEW_CHAT);
     for (uint32_t i = 1; i <= n; i++) {
         uint32_t p = (r->partition + i) % n;
-        if (r->outboxes[p].state == state) {
-            r->outboxes[p].state = OUTBOX_DELIVERED;
+        if (r->outboxes[p].state == r->sought) {
             r->partition = p;
-            r->number = r->outboxes[p].next;
-            r->is_passing = true;
-            r->has_gap = false;
-            memset(r->is_left_out, 0, sizeof(r->is_left_out));
-            return true;
+            return &r->outboxes[p];
         }
     }
-    return false;
+    return NULL;
 }
 
-static void retry(struct work *work)
+static void store_position(struct outbox *outbox, struct views *views)
 {
-    struct raids *r = work->data;
-    if (begin_pass(r, OUTBOX_FAILED)) {
-        go_on(work);
+    int64_t next = bridge_position_store(&outbox->position, views, outbox->next);
+    if (next != outbox->next) {
+        outbox->state = OUTBOX_UNCHECKED;
     }
+    outbox->next = next;
 }
 
-static void end_pass(struct raids *r, bool has_failed)
+static void plan_pass(struct raids *r, enum outbox_state sought, uint64_t delay_us)
 {
-    struct outbox *outbox = &r->outboxes[r->partition];
-    r->is_passing = false;
-    if (has_failed && outbox->state == OUTBOX_DELIVERED) {
+    r->sought = sought;
+    routine_start(&r->pass, delay_us);
+}
+
+static void run_pass(void *raids)
+{
+    struct raids *r = raids;
+    struct outbox *outbox = choose_outbox(r);
+    if (outbox == NULL) {
+        if (r->sought == OUTBOX_UNCHECKED) {
+            plan_pass(r, OUTBOX_FAILED, RETRY_US);
+        }
+        return;
+    }
+    outbox->state = OUTBOX_DELIVERED; /* unless raids_check is called during the pass */
+    const bool is_delivered = deliver_outbox(r, r->partition);
+    if (fiber_is_cancelled()) {
+        return;
+    }
+    if (!is_delivered && outbox->state == OUTBOX_DELIVERED) {
         outbox->state = OUTBOX_FAILED;
     }
     if (bridge_position_is_due(&outbox->position, outbox->next)) {
-        int64_t next = bridge_position_store(&outbox->position, r->api->node->views, outbox->next);
-        if (next != outbox->next) {
-            outbox->state = OUTBOX_UNCHECKED;
-        }
-        outbox->next = next;
+        store_position(outbox, r->api->node->views);
     }
-    work_start(&r->work, 0, go_on);
-}
-
-static void go_on(struct work *work)
-{
-    struct raids *r = work->data;
-    const struct node *node = r->api->node;
-    Weir__ChatRecord *event = NULL;
-    if (!r->is_passing && !begin_pass(r, OUTBOX_UNCHECKED)) {
-        work_start(work, RETRY_US, retry);
-        return;
-    }
-    if (!node_serves(node, VIEW_CHAT, r->partition)) {
-        end_pass(r, false);
-        return;
-    }
-    int rc = outbox_from(node->views, VIEW_CHAT, r->partition, r->number, &event);
-    if (rc != 0) {
-        end_pass(r, r->has_gap || rc != WEIR_ENOTFOUND);
-        return;
-    }
-    event->copy->posted_ms = 0; /* only outboxes have it */
-    deliver(r, event);
-    release_record(event);
+    plan_pass(r, OUTBOX_UNCHECKED, 0);
 }
 
 void raids_check(struct raids *r, uint32_t partition)
@@ -222,31 +206,25 @@ void raids_check(struct raids *r, uint32_t partition)
         outbox->next = bridge_position_load(&outbox->position, r->api->node->views);
     }
     outbox->state = OUTBOX_UNCHECKED;
-    if (!r->is_passing) {
-        work_start(&r->work, (uint64_t)rank * RANK_US, go_on);
+    if (r->pass.fiber == NULL) {
+        plan_pass(r, OUTBOX_UNCHECKED, (uint64_t)rank * RANK_US);
     }
 }
 
 struct raids *raids_new(struct api *api)
 {
     struct raids *r = calloc(1, sizeof(*r));
-    if (r == NULL || work_init(api->node->env, &r->work) != 0) {
+    if (r == NULL || routine_init(api->node->env, &r->pass, "raids", run_pass, r) != 0) {
         free(r);
         return NULL;
     }
     r->api = api;
-    r->work.data = r;
     return r;
 }
 
 void raids_free(struct raids *r)
 {
-    if (r == NULL) {
-        return;
-    }
-    work_close(&r->work);
-    r->is_freed = true;
-    if (!r->is_asking) {
-        free(r);
+    if (r != NULL) {
+        routine_close(&r->pass, free, r);
     }
 }

@@ -7,13 +7,8 @@
 
 bool screening_is_needed(const struct node *node, const struct bridge_event *event);
 
-/* cb runs in a later turn of the loop, and the screening is then no longer the caller's. A list
- * whose homes don't answer bans nobody. WEIR_ENOMEM. */
-struct screening;
-int screening_start(struct api *api, const struct bridge_event *event,
-                    void (*cb)(void *data, bool is_banned), void *data,
-                    struct screening **ret_screening);
-/* cb does not run. May be NULL. */
-void screening_cancel(struct screening *screening);
+/* Waits for the lists, and hides the event if one of them bans an actor. A list whose homes don't
+ * answer bans nobody. WEIR_ECLOSED: the fiber is cancelled, or the node stops. WEIR_ENOMEM. */
+int screening_hide_if_banned(struct api *api, struct bridge_event *event);
 
 #endif
