@@ -20,13 +20,9 @@ struct follows_mover {
     struct task_queue *queue;
 };
 
-/* The state of a task. */
-struct move {
+struct batch {
     enum follow_side side;
-    uint32_t partition;        /* of `accounts` */
-    struct follow_names after; /* the last follow that was read there */
-    uint64_t n_moved;
-    /* The batch */
+    struct follow_names after; /* the last follow that was read in this partition of `accounts` */
     size_t n_follows, n_owners, n_records;
     struct follow_names names[BATCH_FOLLOWS];
     int64_t since_ms[BATCH_FOLLOWS];
@@ -69,22 +65,119 @@ static int find_follow(struct views *views, uint32_t *partition, struct follow_n
 
 /* --- Importing --- */
 
-static void import_batch(struct task *t);
-
-static void continue_import(struct task *t)
+static int add_follow(void *data, const struct follow_names *names, int64_t since_ms)
 {
-    task_slice_start(t, 0, import_batch);
+    struct batch *batch = data;
+    bool is_next_owner = batch->n_follows == 0 || strcmp(names->owner, batch->after.owner) != 0;
+    if (batch->n_follows == BATCH_FOLLOWS || (is_next_owner && batch->n_owners == BATCH_RECORDS)) {
+        return 1;
+    }
+    batch->n_owners += is_next_owner;
+    batch->names[batch->n_follows] = batch->after = *names;
+    batch->since_ms[batch->n_follows++] = since_ms;
+    return 0;
 }
 
-static void end_import(struct task *t)
+/* Packs the follows of one owner, from the batch's index `*at` on. */
+static int pack_record(struct views *views, struct batch *batch, size_t *at)
 {
-    const struct move *m = t->state;
-    log_info("follows_imported", "follows=%" PRIu64, m->n_moved);
-    task_end(t, 0);
+    Weir__FollowsImport import = WEIR__FOLLOWS_IMPORT__INIT;
+    struct account_user user = {0};
+    char *others[BATCH_FOLLOWS];
+    const char *owner = batch->names[*at].owner;
+    int rc = batch->side == FOLLOWS_OF_USER ? accounts_user(views, owner, &user) : 0;
+    if (rc != 0) {
+        return rc;
+    }
+    import.of_channel = batch->side == FOLLOWS_OF_CHANNEL;
+    import.account_ms = user.created_ms;
+    import.names = others;
+    import.since_ms = &batch->since_ms[*at];
+    for (; *at < batch->n_follows && strcmp(batch->names[*at].owner, owner) == 0; ++*at) {
+        others[import.n_names++] = batch->names[*at].other;
+    }
+    import.n_since_ms = import.n_names;
+    struct task_record *record = &batch->records[batch->n_records++];
+    bytes_init(&record->value, RECORD_BYTES_MAX);
+    record_pack(VIEW_LIFECYCLE, owner, &import.base, &record->value, record->key);
+    return 0;
+}
+
+static int fill_batch(struct views *views, uint32_t partition, struct batch *batch)
+{
+    const struct follow_names after = batch->after;
+    batch->n_follows = batch->n_owners = batch->n_records = 0;
+    int rc = accounts_follows_after(views, batch->side, partition, &after, add_follow, batch);
+    for (size_t at = 0; rc >= 0 && at < batch->n_follows;) {
+        rc = pack_record(views, batch, &at);
+    }
+    return rc < 0 ? rc : 0;
+}
+
+/* NOT_FOUND is about a deleted user. A partition that is still below the level gives MALFORMED. */
+static int write_batch(struct task *t, struct batch *batch)
+{
+    const int rc = task_write_all(t, VIEW_LIFECYCLE, batch->records, batch->n_records);
+    if (rc != 0) {
+        return rc;
+    }
+    for (size_t i = 0; i < batch->n_records; i++) {
+        const enum verdict verdict = batch->records[i].verdict;
+        if (verdict != VERDICT_OK && verdict != VERDICT_NOT_FOUND) {
+            return WEIR_EUNAVAILABLE;
+        }
+    }
+    return 0;
+}
+
+/* A user's side refuses the import after a deletion, and then no change reaches the channels. So
+ * each partition is read only after a catch-up, which removes the follows of such a user. */
+static int import_partition(struct task *t, uint32_t partition, struct batch *batch,
+                            uint64_t *n_follows)
+{
+    int rc = task_catch_up_partition(t, VIEW_ACCOUNTS, partition);
+    if (rc != 0) {
+        return rc;
+    }
+    batch->after = (struct follow_names){0};
+    for (;;) {
+        rc = fiber_sleep(0);
+        if (rc != 0) {
+            return rc;
+        }
+        rc = fill_batch(t->node->views, partition, batch);
+        if (rc != 0 || batch->n_records == 0) {
+            return rc;
+        }
+        rc = write_batch(t, batch);
+        if (rc != 0) {
+            return rc;
+        }
+        *n_follows += batch->n_follows;
+    }
+}
+
+static int import_side(struct task *t, enum follow_side side, uint64_t *ret_n_follows)
+{
+    struct batch *batch = calloc(1, sizeof(*batch));
+    if (batch == NULL) {
+        return WEIR_ENOMEM;
+    }
+    batch->side = side;
+    *ret_n_follows = 0;
+    int rc = 0;
+    for (uint32_t p = 0; rc == 0 && p < views_partitions(t->node->views, VIEW_ACCOUNTS); p++) {
+        rc = import_partition(t, p, batch, ret_n_follows);
+    }
+    for (size_t i = 0; i < batch->n_records; i++) {
+        bytes_close(&batch->records[i].value);
+    }
+    free(batch);
+    return rc;
 }
 
 /* The pause lets every current node fold the imports before it loses the earlier follows. */
-static void request_drop(struct task *t)
+static int request_drop(struct task *t)
 {
     Weir__TaskStep step = WEIR__TASK_STEP__INIT;
     step.broadcast_id = drop_id(t->node->views);
@@ -92,152 +185,79 @@ static void request_drop(struct task *t)
     step.step = TASK_REQUEST;
     step.wait_ms = VIEWS_BEHIND_MS;
     if (step.broadcast_id == 0) {
-        task_end(t, WEIR_EUNAVAILABLE);
-    } else {
-        task_write(t, VIEW_LIFECYCLE, TASK_NAME, &step.base, end_import);
+        return WEIR_EUNAVAILABLE;
     }
+    return task_write(t, VIEW_LIFECYCLE, TASK_NAME, &step.base);
 }
 
-/* A user's side refuses the import after a deletion, and then no change reaches the channels. So
- * each partition is read only after a catch-up, which removes the follows of such a user. */
-static void begin_partition(struct task *t)
+static int import_follows(struct task *t)
 {
-    struct move *m = t->state;
-    if (m->partition == views_partitions(t->node->views, VIEW_ACCOUNTS)) {
-        if (m->side == FOLLOWS_OF_CHANNEL) {
-            request_drop(t);
-            return;
-        }
-        m->side = FOLLOWS_OF_CHANNEL;
-        m->partition = 0;
-    }
-    m->after = (struct follow_names){0};
-    task_catch_up_partition(t, VIEW_ACCOUNTS, m->partition, continue_import);
-}
-
-static int add_follow(void *data, const struct follow_names *names, int64_t since_ms)
-{
-    struct move *m = data;
-    bool is_next_owner = m->n_follows == 0 || strcmp(names->owner, m->after.owner) != 0;
-    if (m->n_follows == BATCH_FOLLOWS || (is_next_owner && m->n_owners == BATCH_RECORDS)) {
-        return 1;
-    }
-    m->n_owners += is_next_owner;
-    m->names[m->n_follows] = m->after = *names;
-    m->since_ms[m->n_follows++] = since_ms;
-    return 0;
-}
-
-/* Packs the follows of one owner, from the batch's index `*at` on. */
-static int pack_record(struct task *t, size_t *at)
-{
-    struct move *m = t->state;
-    Weir__FollowsImport import = WEIR__FOLLOWS_IMPORT__INIT;
-    struct account_user user = {0};
-    char *others[BATCH_FOLLOWS];
-    const char *owner = m->names[*at].owner;
-    int rc = m->side == FOLLOWS_OF_USER ? accounts_user(t->node->views, owner, &user) : 0;
+    uint64_t n_follows = 0;
+    int rc = import_side(t, FOLLOWS_OF_USER, &n_follows);
     if (rc != 0) {
         return rc;
     }
-    import.of_channel = m->side == FOLLOWS_OF_CHANNEL;
-    import.account_ms = user.created_ms;
-    import.names = others;
-    import.since_ms = &m->since_ms[*at];
-    for (; *at < m->n_follows && strcmp(m->names[*at].owner, owner) == 0; ++*at) {
-        others[import.n_names++] = m->names[*at].other;
+    rc = import_side(t, FOLLOWS_OF_CHANNEL, &n_follows);
+    if (rc != 0) {
+        return rc;
     }
-    import.n_since_ms = import.n_names;
-    struct task_record *record = &m->records[m->n_records++];
-    bytes_init(&record->value, RECORD_BYTES_MAX);
-    record_pack(VIEW_LIFECYCLE, owner, &import.base, &record->value, record->key);
+    rc = request_drop(t);
+    if (rc != 0) {
+        return rc;
+    }
+    log_info("follows_imported", "follows=%" PRIu64, n_follows);
     return 0;
-}
-
-/* NOT_FOUND is about a deleted user. A partition that is still below the level gives MALFORMED. */
-static void on_imported(struct task *t)
-{
-    struct move *m = t->state;
-    for (size_t i = 0; i < m->n_records; i++) {
-        if (m->records[i].verdict != VERDICT_OK && m->records[i].verdict != VERDICT_NOT_FOUND) {
-            task_end(t, WEIR_EUNAVAILABLE);
-            return;
-        }
-    }
-    m->n_moved += m->side == FOLLOWS_OF_CHANNEL ? m->n_follows : 0;
-    continue_import(t);
-}
-
-static void import_batch(struct task *t)
-{
-    struct move *m = t->state;
-    const struct follow_names after = m->after;
-    m->n_follows = m->n_owners = m->n_records = 0;
-    int rc = accounts_follows_after(t->node->views, m->side, m->partition, &after, add_follow, m);
-    for (size_t at = 0; rc >= 0 && at < m->n_follows;) {
-        rc = pack_record(t, &at);
-    }
-    if (rc < 0) {
-        task_end(t, rc);
-    } else if (m->n_records > 0) {
-        task_write_all(t, VIEW_LIFECYCLE, m->records, m->n_records, on_imported);
-    } else {
-        m->partition++;
-        begin_partition(t);
-    }
 }
 
 /* --- Dropping --- */
 
-static void drop_next(struct task *t);
-
-static void on_dropped(struct task *t)
+static int drop_of_user(struct task *t, char *user)
 {
-    if (t->write_verdict == VERDICT_OK) {
-        task_slice_start(t, DROP_PAUSE_US, drop_next);
-    } else {
-        task_end(t, WEIR_EUNAVAILABLE);
+    Weir__FollowsDrop drop = WEIR__FOLLOWS_DROP__INIT;
+    drop.user = user;
+    const int rc = task_write(t, VIEW_ACCOUNTS, user, &drop.base);
+    if (rc != 0) {
+        return rc;
     }
+    return t->write_verdict == VERDICT_OK ? 0 : WEIR_EUNAVAILABLE;
 }
 
-static void drop_next(struct task *t)
+static int drop_follows(struct task *t)
 {
-    struct move *m = t->state;
-    Weir__FollowsDrop drop = WEIR__FOLLOWS_DROP__INIT;
-    int rc = find_follow(t->node->views, &m->partition, &m->after);
-    if (rc > 0) {
-        drop.user = m->after.owner;
-        task_write(t, VIEW_ACCOUNTS, drop.user, &drop.base, on_dropped);
-        return;
+    struct follow_names place = {0};
+    uint32_t partition = 0;
+    for (uint64_t pause_us = 0;; pause_us = DROP_PAUSE_US) {
+        int rc = fiber_sleep(pause_us);
+        if (rc != 0) {
+            return rc;
+        }
+        rc = find_follow(t->node->views, &partition, &place);
+        if (rc < 0) {
+            return rc;
+        }
+        if (rc == 0) {
+            log_info("follows_moved", "from=%s", view_topic_names[VIEW_ACCOUNTS]);
+            return 0;
+        }
+        rc = drop_of_user(t, place.owner);
+        if (rc != 0) {
+            return rc;
+        }
     }
-    if (rc == 0) {
-        log_info("follows_moved", "from=%s", view_topic_names[VIEW_ACCOUNTS]);
-    }
-    task_end(t, rc);
 }
 
 /* --- The tasks --- */
 
-static void start(struct task *t)
+static int run(struct task *t)
 {
-    uint64_t id_of_drop = drop_id(t->node->views);
+    const uint64_t id_of_drop = drop_id(t->node->views);
     if (id_of_drop == 0) {
-        task_end(t, WEIR_EUNAVAILABLE);
-    } else if (t->id == IMPORT_ID) {
-        begin_partition(t);
-    } else if (t->id == id_of_drop) {
-        task_slice_start(t, 0, drop_next);
-    } else {
-        task_end(t, 0);
+        return WEIR_EUNAVAILABLE;
     }
-}
-
-static void cleanup(struct task *t)
-{
-    struct move *m = t->state;
-    for (size_t i = 0; i < m->n_records; i++) {
-        bytes_close(&m->records[i].value);
+    if (t->id == IMPORT_ID) {
+        return import_follows(t);
     }
+    return t->id == id_of_drop ? drop_follows(t) : 0;
 }
 
 static int ignore_task(void *data, const Weir__Task *task)
@@ -273,13 +293,8 @@ static int load(void *owner)
     return task_offer(mover->queue, TASK_NAME, IMPORT_ID);
 }
 
-static const struct task_work move_work = {.kind = TASK_MOVE_FOLLOWS,
-                                           .running_max = 1,
-                                           .state_size = sizeof(struct move),
-                                           .load = load,
-                                           .wanted = is_wanted,
-                                           .start = start,
-                                           .cleanup = cleanup};
+static const struct task_work move_work = {
+    .kind = TASK_MOVE_FOLLOWS, .running_max = 1, .load = load, .wanted = is_wanted, .run = run};
 
 int follows_mover_new(struct api *api, struct follows_mover **ret_mover, struct error *err)
 {
