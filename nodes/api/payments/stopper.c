@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "base/logging.h"
+#include "net/transfer/await.h"
 #include "nodes/api/homes.h"
 #include "nodes/api/jobs.h"
 #include "nodes/api/payments/payments.h"
@@ -28,9 +29,8 @@ struct walk {
     struct ledger_sub sub; /* the last one visited */
     struct ledger_plan plan;
     bool has_plan; /* `plan` needs a stop */
-    struct transfer *transfer;
     unsigned n_unanswered;
-    int status; /* of a plan that was left for the next try */
+    bool has_left_plan; /* for the next try */
 };
 
 static bool is_of_user(uint64_t job)
@@ -173,17 +173,15 @@ const struct api_job job_stop_plans_of_user = {
 
 /* --- One plan --- */
 
-static void find_plan(struct task *t);
+struct answer {
+    int status; /* of HTTP, or an error */
+    char reason[TRANSFER_REASON_MAX];
+};
 
-static void go_on(struct task *t)
+static int book_stop(const struct walk *w)
 {
-    task_slice_start(t, 0, find_plan);
-}
-
-static void book_stop(struct task *t)
-{
+    struct task *t = w->task;
     const struct plan_stopper *s = t->owner;
-    const struct walk *w = t->state;
     char key[LEDGER_KEY_MAX + 1];
     int64_t now_ms = env_wall_ms(t->node->env);
     Weir__SubscriptionPlan m = WEIR__SUBSCRIPTION_PLAN__INIT;
@@ -196,69 +194,61 @@ static void book_stop(struct task *t)
     payments_key(s->api, "stop", key);
     record_set_body(&r.base, &m.base);
     r.idempotency_key = key;
-    task_write(t, VIEW_LEDGER, w->sub.channel, &r.base, go_on);
+    return task_write(t, VIEW_LEDGER, w->sub.channel, &r.base);
 }
 
 /* One plan that fails must not keep the others running. */
-static void leave_plan(struct task *t, int status, const char *reason)
+static int leave_plan(struct walk *w, int status, const char *reason)
 {
-    struct walk *w = t->state;
     log_warn("subscription_not_stopped", "channel=%s user=%s plan=%s status=%d reason=\"%s\"",
              w->sub.channel, w->sub.user, w->plan.id, status, reason);
-    w->status = WEIR_EUNAVAILABLE;
-    if (w->n_unanswered < OUTAGE_MAX) {
-        go_on(t);
-    } else {
-        task_end(t, w->status);
-    }
+    w->has_left_plan = true;
+    return w->n_unanswered < OUTAGE_MAX ? 0 : WEIR_EUNAVAILABLE;
 }
 
-/* The provider no longer finds a plan that has ended. Test keys find no real plan either. */
-static void on_answer(struct transfer *transfer)
+static void take_answer(void *ret_answer, struct transfer *transfer)
 {
-    struct task *t = transfer->data;
-    const struct plan_stopper *s = t->owner;
-    struct walk *w = t->state;
-    int status = transfer->error != 0 ? transfer->error : (int)transfer->status;
-    bool is_gone = status == 404 &&
-                   (s->api->payments->mode != PAYMENTS_TRIAL || payments_is_trial(w->plan.id));
-    bool is_outage = status < 0 || status == 429 || status >= 500;
-    w->transfer = NULL;
+    struct answer *answer = ret_answer;
+    answer->status = transfer->error != 0 ? transfer->error : (int)transfer->status;
+    memcpy(answer->reason, transfer->reason, sizeof(answer->reason));
     api_count_payment_request(transfer);
-    w->n_unanswered = is_outage ? w->n_unanswered + 1 : 0;
-    if (status == 200 || is_gone) {
-        book_stop(t);
-    } else {
-        leave_plan(t, status, transfer->reason);
-    }
 }
 
-static void stop_plan(struct task *t)
+static int ask_provider(const struct task *t, const char *plan_name, struct answer *ret_answer)
 {
     const struct plan_stopper *s = t->owner;
     const struct payments *p = s->api->payments;
-    struct walk *w = t->state;
+    struct transfer *transfer = transfer_new(s->lane, 0);
+    if (transfer == NULL) {
+        return WEIR_ENOMEM;
+    }
+    transfer->timeout_ms = TIMEOUT_MS;
+    p->provider->stop(p, transfer, plan_name, ends_at_once(t->id));
+    return transfer_await(transfer, take_answer, ret_answer);
+}
+
+static int stop_plan(struct walk *w)
+{
+    const struct plan_stopper *s = w->task->owner;
+    const struct payments *p = s->api->payments;
     const char *name = payments_plan_name(p, w->plan.id);
     if (name == NULL && !payments_is_trial(w->plan.id)) {
-        leave_plan(t, 0, "payments.provider has not sold it");
-        return;
+        return leave_plan(w, 0, "payments.provider has not sold it");
     }
     if (name == NULL || p->provider->stop == NULL) {
-        book_stop(t);
-        return;
+        return book_stop(w);
     }
-    struct transfer *transfer = transfer_new(s->lane, 0);
-    if (transfer != NULL) {
-        transfer->data = t;
-        transfer->timeout_ms = TIMEOUT_MS;
-        p->provider->stop(p, transfer, name, ends_at_once(t->id));
-    }
-    int rc = transfer_start(transfer, on_answer);
+    struct answer answer = {0};
+    const int rc = ask_provider(w->task, name, &answer);
     if (rc != 0) {
-        task_end(t, rc);
-    } else {
-        w->transfer = transfer;
+        return rc;
     }
+    /* The provider no longer finds a plan that has ended. Test keys find no real plan either. */
+    const int status = answer.status;
+    bool is_gone = status == 404 && (p->mode != PAYMENTS_TRIAL || payments_is_trial(w->plan.id));
+    bool is_outage = status < 0 || status == 429 || status >= 500;
+    w->n_unanswered = is_outage ? w->n_unanswered + 1 : 0;
+    return status == 200 || is_gone ? book_stop(w) : leave_plan(w, status, answer.reason);
 }
 
 /* --- The walk --- */
@@ -284,7 +274,7 @@ static int visit_sub(void *data, const struct ledger_sub *sub)
     }
     w->sub = *sub;
     w->has_plan = rc == 0 && needs_stop(w);
-    return w->has_plan || !work_has_time(&w->task->slice);
+    return w->has_plan || !fiber_has_time();
 }
 
 static int visit_one(struct walk *w)
@@ -312,30 +302,30 @@ static int visit_next(struct walk *w)
     return ledger_subs_by_channel_after(t->node->views, t->channel, last.user, visit_sub, w);
 }
 
-static void find_plan(struct task *t)
+static int stop_plans(struct task *t)
 {
-    struct walk *w = t->state;
-    int rc = visit_next(w);
-    if (rc <= 0) {
-        task_end(t, rc < 0 ? rc : w->status);
-    } else if (w->has_plan) {
-        stop_plan(t);
-    } else {
-        go_on(t);
+    struct walk w = {.task = t};
+    int rc = task_catch_up(t, VIEW_LEDGER, t->channel);
+    if (rc != 0) {
+        return rc;
     }
-}
-
-static void start(struct task *t)
-{
-    struct walk *w = t->state;
-    w->task = t;
-    task_catch_up(t, VIEW_LEDGER, t->channel, go_on);
-}
-
-static void cleanup(struct task *t)
-{
-    struct walk *w = t->state;
-    transfer_cancel(w->transfer);
+    for (;;) {
+        rc = fiber_sleep(0);
+        if (rc != 0) {
+            return rc;
+        }
+        rc = visit_next(&w);
+        if (rc < 0) {
+            return rc;
+        }
+        if (rc == 0) {
+            return w.has_left_plan ? WEIR_EUNAVAILABLE : 0;
+        }
+        rc = w.has_plan ? stop_plan(&w) : 0;
+        if (rc != 0) {
+            return rc;
+        }
+    }
 }
 
 static bool is_wanted(const struct task *t)
@@ -346,10 +336,8 @@ static bool is_wanted(const struct task *t)
 static const struct task_work stop_work = {.kind = TASK_STOP_PLANS,
                                            .running_max = AT_ONCE,
                                            .writes_outside = true,
-                                           .state_size = sizeof(struct walk),
                                            .wanted = is_wanted,
-                                           .start = start,
-                                           .cleanup = cleanup};
+                                           .run = stop_plans};
 
 int plan_stopper_new(struct api *api, struct plan_stopper **ret_stopper, struct error *err)
 {
