@@ -8,6 +8,7 @@
 
 #include "base/logging.h"
 #include "base/metrics.h"
+#include "net/transfer/await.h"
 #include "nodes/api/notify/mail_brand.h"
 #include "nodes/api/notify/mail_server.h"
 #include "nodes/runtime/json/build.h"
@@ -38,11 +39,6 @@ struct mailer {
     struct homes_listener homes_listener;
     uint32_t skipped;               /* partitions from that of CHANNEL on whose homes are down */
     char channel[NAME_LEN_MAX + 1]; /* of the tasks */
-};
-
-struct sending {
-    char id[ID_SIZE];
-    struct transfer *transfer;
 };
 
 static void id_text(uint64_t id, char ret_text[ID_SIZE])
@@ -83,85 +79,74 @@ void mailer_start_queue(struct api *api, struct api_request *req, const char *to
 
 /* --- The task of one mail --- */
 
-static void finish(struct task *t)
-{
-    task_end(t, 0);
-}
+struct attempt {
+    const struct task *task;
+    const char *id;
+    enum delivery delivery;
+};
 
-static void erase_mail(struct task *t)
+static void note_result(void *data, struct transfer *transfer)
 {
-    const struct sending *s = t->state;
-    const Weir__PrivateMail none = WEIR__PRIVATE_MAIL__INIT;
-    task_write(t, VIEW_PRIVATE, s->id, &none.base, finish);
-}
-
-static void on_transferred(struct transfer *transfer)
-{
-    struct task *t = transfer->data;
-    struct sending *s = t->state;
-    enum delivery delivery = delivery_of(transfer);
-    s->transfer = NULL;
-    if (delivery == DELIVERY_LATER) {
+    struct attempt *a = data;
+    a->delivery = delivery_of(transfer);
+    if (a->delivery == DELIVERY_LATER) {
         metric_add(mails[MAIL_DEFERRED], 1);
         /* Each mail is logged once, however long the server is down. */
-        log_event(t->stored.failures == 0 ? LOG_WARN : LOG_DEBUG, "mail_waits",
-                  "id=%s reply=%ld reason=\"%s\"", s->id, transfer->status, transfer->reason);
-        task_end(t, WEIR_EUNAVAILABLE);
-        return;
-    }
-    if (delivery == DELIVERY_SENT) {
+        log_event(a->task->stored.failures == 0 ? LOG_WARN : LOG_DEBUG, "mail_waits",
+                  "id=%s reply=%ld reason=\"%s\"", a->id, transfer->status, transfer->reason);
+    } else if (a->delivery == DELIVERY_SENT) {
         metric_add(mails[MAIL_SENT], 1);
-        log_info("mail_sent", "id=%s reply=%ld", s->id, transfer->status);
+        log_info("mail_sent", "id=%s reply=%ld", a->id, transfer->status);
     } else {
         metric_add(mails[MAIL_REFUSED], 1);
-        log_warn("mail_refused", "id=%s reply=%ld", s->id, transfer->status);
+        log_warn("mail_refused", "id=%s reply=%ld", a->id, transfer->status);
     }
-    erase_mail(t);
 }
 
-static void transfer_mail_of(struct task *t, const struct mail *mail)
+/* 0: it needs no further attempt. */
+static int deliver(struct task *t, const char *id, int64_t created_ms, json_t *content)
 {
     const struct mailer *m = t->owner;
-    struct sending *s = t->state;
-    struct transfer *transfer = mail_brand_transfer(t->node, m->lane, mail);
-    int rc = transfer_start(transfer, on_transferred);
-    if (rc != 0) {
-        task_end(t, rc);
-        return;
-    }
-    transfer->data = t;
-    s->transfer = transfer;
-}
-
-static void send_mail(struct task *t)
-{
-    const struct mailer *m = t->owner;
-    const struct sending *s = t->state;
-    Weir__PrivateRecord *r = NULL;
-    int rc = private_get(t->node->views, PRIVATE_BODY(MAIL), s->id, &r);
-    if (rc != 0) { /* absent: the previous holder has sent it */
-        task_end(t, rc == WEIR_ENOTFOUND ? 0 : rc);
-        return;
-    }
-    struct mail mail = {.id = s->id, .created_ms = r->mail->created_ms, .language = "en"};
+    struct mail mail = {.id = id, .created_ms = created_ms, .language = "en"};
     json_int_t link_lines = 0;
-    json_t *content = seal_open_json(&m->api->seal, r->mail->content.data, r->mail->content.len);
-    if (env_wall_ms(t->node->env) - mail.created_ms > GIVE_UP_MS) {
+    if (env_wall_ms(t->node->env) - created_ms > GIVE_UP_MS) {
         metric_add(mails[MAIL_DROPPED], 1);
-        log_warn("mail_given_up", "id=%s", s->id);
-        erase_mail(t);
-    } else if (json_unpack(content, "{s:s, s:s, s:s, s?s, s?I}", "to", &mail.to, "subject",
-                           &mail.subject, "text", &mail.text, "language", &mail.language,
-                           "link_lines", &link_lines) != 0) {
-        metric_add(mails[MAIL_DROPPED], 1);
-        log_warn("mail_unreadable", "id=%s reason=\"accounts.key has changed\"", s->id);
-        erase_mail(t);
-    } else {
-        mail.link_lines = (uint64_t)link_lines;
-        transfer_mail_of(t, &mail);
+        log_warn("mail_given_up", "id=%s", id);
+        return 0;
     }
+    if (json_unpack(content, "{s:s, s:s, s:s, s?s, s?I}", "to", &mail.to, "subject", &mail.subject,
+                    "text", &mail.text, "language", &mail.language, "link_lines",
+                    &link_lines) != 0) {
+        metric_add(mails[MAIL_DROPPED], 1);
+        log_warn("mail_unreadable", "id=%s reason=\"accounts.key has changed\"", id);
+        return 0;
+    }
+    mail.link_lines = (uint64_t)link_lines;
+    struct attempt attempt = {.task = t, .id = id};
+    int rc = transfer_await(mail_brand_transfer(t->node, m->lane, &mail), note_result, &attempt);
+    if (rc != 0) {
+        return rc;
+    }
+    return attempt.delivery == DELIVERY_LATER ? WEIR_EUNAVAILABLE : 0;
+}
+
+static int send_and_erase(struct task *t, const char *id)
+{
+    const struct mailer *m = t->owner;
+    const Weir__PrivateMail none = WEIR__PRIVATE_MAIL__INIT;
+    Weir__PrivateRecord *r = NULL;
+    int rc = private_get(t->node->views, PRIVATE_BODY(MAIL), id, &r);
+    if (rc != 0) { /* absent: the previous holder has sent it */
+        return rc == WEIR_ENOTFOUND ? 0 : rc;
+    }
+    json_t *content = seal_open_json(&m->api->seal, r->mail->content.data, r->mail->content.len);
+    rc = deliver(t, id, r->mail->created_ms, content);
     json_decref(content);
     weir__private_record__free_unpacked(r, NULL);
+    if (rc != 0) {
+        return rc;
+    }
+    return task_write(t, VIEW_PRIVATE, id, &none.base);
 }
 
 /* False: the homes of another partition send the mails now. */
@@ -171,23 +156,19 @@ static bool is_ours(const struct task *t)
     return strcmp(t->channel, m->channel) == 0;
 }
 
-static void start(struct task *t)
+static int run(struct task *t)
 {
-    struct sending *s = t->state;
-    char key[PRIVATE_KEY_MAX];
+    char id[ID_SIZE], key[PRIVATE_KEY_MAX];
     if (!is_ours(t)) {
-        task_end(t, 0);
-        return;
+        return 0;
     }
-    id_text(t->id, s->id);
-    private_key(PRIVATE_BODY(MAIL), s->id, key);
-    task_catch_up(t, VIEW_PRIVATE, key, send_mail);
-}
-
-static void cleanup(struct task *t)
-{
-    const struct sending *s = t->state;
-    transfer_cancel(s->transfer);
+    id_text(t->id, id);
+    private_key(PRIVATE_BODY(MAIL), id, key);
+    const int rc = task_catch_up(t, VIEW_PRIVATE, key);
+    if (rc != 0) {
+        return rc;
+    }
+    return send_and_erase(t, id);
 }
 
 static bool is_wanted(const struct task *t)
@@ -252,11 +233,9 @@ static const struct task_work work = {.kind = TASK_MAIL,
                                       .running_max = AT_ONCE,
                                       .unclaimed_ms = UNCLAIMED_MS,
                                       .writes_outside = true,
-                                      .state_size = sizeof(struct sending),
                                       .load = load,
                                       .wanted = is_wanted,
-                                      .start = start,
-                                      .cleanup = cleanup};
+                                      .run = run};
 
 int mailer_check(const struct config *config, struct error *err)
 {
