@@ -56,7 +56,7 @@ enum delivery notify_sent(struct notifier *notifier, const char *recipient,
 
 extern const struct task_work notify_walk_work, notify_again_work;
 int notify_offer_live(void *notifier, const struct lifecycle_channel *live);
-/* For the task of a broadcast: requests the task of this recipient. */
-void notify_again(struct task *walk, const char *recipient, uint32_t wait_s, task_step_cb next);
+/* For the task of a broadcast: requests the task of this recipient. It waits as task_write. */
+int notify_again(struct task *walk, const char *recipient, uint32_t wait_s);
 
 #endif

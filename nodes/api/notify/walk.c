@@ -1,4 +1,5 @@
-/* The task of one broadcast: walks over the channel's followers and members, in slices.
+/* The task of one broadcast: walks over the channel's followers and members. A routine sends,
+ * while the task's own fiber writes the records, so that a slow log delays no notification.
  *
  * The record PrivateLive has the place of the walk, and the recipients before it that are still
  * open. It is written after every change, at most ten times a second. A node that continues for
@@ -6,8 +7,10 @@
  * programs show such a repetition once. */
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "base/fiber/routine.h"
 #include "base/logging.h"
 #include "nodes/api/notify/members.h"
 #include "nodes/api/notify/notifier.h"
@@ -50,7 +53,7 @@ static const enum walk_pass pass_after[PASSES] = {
 
 enum recipient_state { RECIPIENT_FREE, RECIPIENT_NEW, RECIPIENT_SENDING, RECIPIENT_FAILED };
 struct recipient {
-    struct task *task;
+    struct walk *walk;
     enum recipient_state state;
     char name[PRIVATE_NAME_MAX + 1];
     struct transfer *transfer;
@@ -58,29 +61,28 @@ struct recipient {
 };
 
 struct walk {
+    struct task *task;
+    struct fiber *writer;
+    struct routine sender;
     enum walk_pass pass;
     struct private_place place;
     struct recipient open[OPEN_MAX];
     unsigned n_open, n_sent, n_postponed;
-    struct recipient *postponing;
     uint64_t beat, saved_ns;
-    bool begun, changed, writing, complete;
+    bool has_changed, is_writing, is_complete;
 };
-
-static void run_slice(struct task *t);
 
 /* --- Recipients --- */
 
 /* False: there is no room now. */
-static bool open_recipient(struct task *t, const char *name)
+static bool open_recipient(struct walk *w, const char *name)
 {
-    struct walk *w = t->state;
     for (struct recipient *r = w->open; r < w->open + OPEN_MAX; r++) {
         if (r->state == RECIPIENT_FREE) {
-            *r = (struct recipient){.task = t, .state = RECIPIENT_NEW};
+            *r = (struct recipient){.walk = w, .state = RECIPIENT_NEW};
             (void)snprintf(r->name, sizeof(r->name), "%s", name);
             w->n_open++;
-            w->changed = true;
+            w->has_changed = true;
             return true;
         }
     }
@@ -91,7 +93,7 @@ static void close_recipient(struct walk *w, struct recipient *r)
 {
     r->state = RECIPIENT_FREE;
     w->n_open--;
-    w->changed = true;
+    w->has_changed = true;
 }
 
 static struct recipient *find_recipient(struct walk *w, enum recipient_state state)
@@ -107,8 +109,8 @@ static struct recipient *find_recipient(struct walk *w, enum recipient_state sta
 static void on_sent(struct transfer *transfer)
 {
     struct recipient *r = transfer->data;
-    struct walk *w = r->task->state;
-    enum delivery delivery = notify_sent(r->task->owner, r->name, transfer);
+    struct walk *w = r->walk;
+    enum delivery delivery = notify_sent(w->task->owner, r->name, transfer);
     r->transfer = NULL;
     r->wait_s = transfer->retry_after_s;
     w->n_sent += delivery == DELIVERY_SENT;
@@ -117,14 +119,14 @@ static void on_sent(struct transfer *transfer)
     } else {
         close_recipient(w, r);
     }
-    task_slice_start(r->task, 0, run_slice);
+    routine_start(&w->sender, 0);
 }
 
-static void send_to(struct task *t, const struct lifecycle_channel *live, struct recipient *r)
+static void send_to(struct walk *w, const struct lifecycle_channel *live, struct recipient *r)
 {
-    int rc = notify_send(t->owner, live, r->name, on_sent, r, &r->transfer);
+    int rc = notify_send(w->task->owner, live, r->name, on_sent, r, &r->transfer);
     if (rc == WEIR_ENOTFOUND) {
-        close_recipient(t->state, r);
+        close_recipient(w, r);
     } else {
         r->state = rc == 0 ? RECIPIENT_SENDING : RECIPIENT_FAILED;
     }
@@ -132,7 +134,8 @@ static void send_to(struct task *t, const struct lifecycle_channel *live, struct
 
 static int visit(void *data, const Weir__PrivateRecord *record)
 {
-    struct task *t = data;
+    struct walk *w = data;
+    const struct task *t = w->task;
     struct notify_settings wants;
     char user[NAME_LEN_MAX + 1];
     int64_t since_ms = 0;
@@ -149,19 +152,19 @@ static int visit(void *data, const Weir__PrivateRecord *record)
     }
     bool wanted = is_device ? wants.push : wants.mail;
     return wanted && watch_lists_live(t->node, t->channel, user) &&
-           !open_recipient(t, record->name);
+           !open_recipient(w, record->name);
 }
 
-static int open_device(void *task, const Weir__PrivateRecord *record)
+static int open_device(void *walk, const Weir__PrivateRecord *record)
 {
-    (void)open_recipient(task, record->name);
+    (void)open_recipient(walk, record->name);
     return 0;
 }
 
 static int visit_user(void *data, const char *user)
 {
-    struct task *t = data;
-    const struct walk *w = t->state;
+    struct walk *w = data;
+    const struct task *t = w->task;
     struct notify_settings wants;
     if (w->n_open + FOLLOWER_ROOM > OPEN_MAX) {
         return 1;
@@ -172,72 +175,77 @@ static int visit_user(void *data, const char *user)
     int rc = notify_settings(t->node->views, user, &wants);
     bool is_push = w->pass == PASS_PUSHES || w->pass == PASS_MEMBER_PUSHES;
     if (rc == 0 && is_push && wants.push) {
-        return private_each_of(t->node->views, PRIVATE_BODY(DEVICE), user, open_device, t);
+        return private_each_of(t->node->views, PRIVATE_BODY(DEVICE), user, open_device, w);
     }
     if (rc == 0 && !is_push && wants.mail) {
-        (void)open_recipient(t, user);
+        (void)open_recipient(w, user);
     }
     return rc;
 }
 
-static int visit_by_name(void *task, const char *user, int64_t since_ms)
+static int visit_by_name(void *walk, const char *user, int64_t since_ms)
 {
     (void)since_ms;
-    return visit_user(task, user);
+    return visit_user(walk, user);
 }
 
 /* An older node may continue the walk, and it goes by the partitions of `accounts`. Once there is
  * no such node, a pass that has begun in another order than by name starts again. */
-static int visit_followers(struct task *t, struct user_place *place)
+static int visit_followers(struct walk *w, struct user_place *place)
 {
+    const struct task *t = w->task;
     struct views *views = t->node->views;
     if (place->partition != BY_NAME && !follows_are_divided(views, t->channel)) {
-        return accounts_followers_slice(views, t->channel, place, SLICE_RECORDS, visit_user, t);
+        return accounts_followers_slice(views, t->channel, place, SLICE_RECORDS, visit_user, w);
     }
     if (place->partition != BY_NAME && views_partitions(views, VIEW_ACCOUNTS) > 1) {
         place->user[0] = '\0';
     }
     place->partition = BY_NAME;
     return follows_slice(views, FOLLOWS_OF_CHANNEL, t->channel, place->user, SLICE_RECORDS,
-                         visit_by_name, t);
+                         visit_by_name, w);
 }
 
 /* Results as private_slice. */
-static int visit_slice(struct task *t)
+static int visit_slice(struct walk *w)
 {
-    struct walk *w = t->state;
+    const struct task *t = w->task;
     struct views *views = t->node->views;
     if (w->pass == PASS_ALL_DEVICES) {
-        return private_slice(views, PRIVATE_BODY(DEVICE), &w->place, SLICE_RECORDS, visit, t);
+        return private_slice(views, PRIVATE_BODY(DEVICE), &w->place, SLICE_RECORDS, visit, w);
     }
     if (w->pass == PASS_ALL_SETTINGS) {
-        return private_slice(views, PRIVATE_BODY(NOTIFY), &w->place, SLICE_RECORDS, visit, t);
+        return private_slice(views, PRIVATE_BODY(NOTIFY), &w->place, SLICE_RECORDS, visit, w);
     }
     if (w->pass == PASS_MEMBER_PUSHES || w->pass == PASS_MEMBER_MAILS) {
         return notify_members_slice(t->node, t->channel, w->place.name, SLICE_MEMBERS, visit_user,
-                                    t);
+                                    w);
     }
     struct user_place place = {.partition = w->place.partition};
     memcpy(place.user, w->place.name, NAME_LEN_MAX);
-    int rc = visit_followers(t, &place);
+    int rc = visit_followers(w, &place);
     w->place.partition = place.partition;
     memcpy(w->place.name, place.user, sizeof(place.user));
     return rc;
 }
 
 /* False: it has to wait. */
-static bool advance(struct task *t, const struct lifecycle_channel *live)
+static bool advance(struct walk *w)
 {
-    struct walk *w = t->state;
+    const struct task *t = w->task;
+    const struct lifecycle_channel *live = notifier_broadcast(t->node->views, t->channel, t->id);
+    if (live == NULL || !task_holds_lease(t)) {
+        return false;
+    }
     struct recipient *next = find_recipient(w, RECIPIENT_NEW);
     if (next != NULL) {
-        send_to(t, live, next);
+        send_to(w, live, next);
         return true;
     }
     if (w->pass == PASS_NONE || w->n_open + FOLLOWER_ROOM > OPEN_MAX) {
         return false;
     }
-    int rc = visit_slice(t);
+    int rc = visit_slice(w);
     if (rc == 0) {
         w->pass = pass_after[w->pass];
         w->place = (struct private_place){0};
@@ -245,23 +253,25 @@ static bool advance(struct task *t, const struct lifecycle_channel *live)
     return rc >= 0;
 }
 
-/* --- Records --- */
-
-static void on_written(struct task *t)
+/* After each advance, the writer looks whether a record is due. */
+static void send_while_possible(void *walk)
 {
-    struct walk *w = t->state;
-    w->writing = false;
-    if (w->postponing != NULL) {
-        close_recipient(w, w->postponing);
-        w->postponing = NULL;
-        w->n_postponed++;
-    }
-    task_slice_start(t, 0, run_slice);
+    struct walk *w = walk;
+    bool has_advanced = false;
+    do {
+        has_advanced = advance(w);
+        if (!w->is_writing) {
+            fiber_wake(w->writer);
+        }
+    } while (has_advanced && fiber_sleep(0) == 0);
+    routine_start(&w->sender, SAVE_US);
 }
 
-static void save(struct task *t)
+/* --- Records --- */
+
+static int save(struct walk *w)
 {
-    struct walk *w = t->state;
+    struct task *t = w->task;
     char *names[OPEN_MAX];
     Weir__PrivateLive m = WEIR__PRIVATE_LIVE__INIT;
     for (struct recipient *r = w->open; r < w->open + OPEN_MAX; r++) {
@@ -273,46 +283,62 @@ static void save(struct task *t)
     m.broadcast = t->id;
     m.sender = t->node->self->id;
     m.beat = ++w->beat;
-    m.done = w->complete = w->pass == PASS_NONE && w->n_open == 0;
+    m.done = w->is_complete = w->pass == PASS_NONE && w->n_open == 0;
     m.kind = w->pass;
     m.partition = w->place.partition;
     m.after = w->place.name;
     w->saved_ns = env_now_ns(t->node->env);
-    w->changed = false;
-    w->writing = true;
-    task_write(t, VIEW_PRIVATE, t->channel, &m.base, on_written);
+    w->has_changed = false;
+    w->is_writing = true;
+    const int rc = task_write(t, VIEW_PRIVATE, t->channel, &m.base);
+    w->is_writing = false;
+    routine_start(&w->sender, 0);
+    return rc;
 }
 
-static void write_next(struct task *t)
+static int postpone(struct walk *w, struct recipient *failed)
 {
-    struct walk *w = t->state;
-    uint64_t since_us = (env_now_ns(t->node->env) - w->saved_ns) / 1000;
-    struct recipient *failed = find_recipient(w, RECIPIENT_FAILED);
-    if ((w->pass == PASS_NONE && w->n_open == 0) || since_us > (w->changed ? SAVE_US : BEAT_US)) {
-        save(t);
-    } else if (failed != NULL && t->epoch == 0) { /* older nodes run, and the log takes no tasks */
+    if (w->task->epoch == 0) { /* older nodes run, and the log takes no tasks */
         close_recipient(w, failed);
-    } else if (failed != NULL) {
-        w->postponing = failed;
-        w->writing = true;
-        notify_again(t, failed->name, failed->wait_s, on_written);
+        return 0;
     }
+    w->is_writing = true;
+    const int rc = notify_again(w->task, failed->name, failed->wait_s);
+    w->is_writing = false;
+    if (rc != 0) {
+        return rc;
+    }
+    close_recipient(w, failed);
+    w->n_postponed++;
+    routine_start(&w->sender, 0);
+    return 0;
 }
 
-static void run_slice(struct task *t)
+static int write_if_due(struct walk *w)
 {
-    struct walk *w = t->state;
-    const struct lifecycle_channel *live = notifier_broadcast(t->node->views, t->channel, t->id);
-    if ((live == NULL || w->complete) && !w->writing) {
-        task_end(t, 0);
-        return;
+    const uint64_t since_us = (env_now_ns(w->task->node->env) - w->saved_ns) / 1000;
+    if ((w->pass == PASS_NONE && w->n_open == 0) ||
+        since_us > (w->has_changed ? SAVE_US : BEAT_US)) {
+        return save(w);
     }
-    bool may_act = live != NULL && task_holds_lease(t);
-    bool more = may_act && advance(t, live);
-    if (may_act && !w->writing) {
-        write_next(t);
+    struct recipient *failed = find_recipient(w, RECIPIENT_FAILED);
+    return failed != NULL ? postpone(w, failed) : 0;
+}
+
+static int write_until_complete(struct walk *w)
+{
+    const struct task *t = w->task;
+    while (!w->is_complete) {
+        int rc = fiber_sleep(BEAT_US); /* the sender ends it early */
+        if (rc != 0 || notifier_broadcast(t->node->views, t->channel, t->id) == NULL) {
+            return rc;
+        }
+        rc = task_holds_lease(t) ? write_if_due(w) : 0;
+        if (rc != 0) {
+            return rc;
+        }
     }
-    task_slice_start(t, more ? 0 : SAVE_US, run_slice);
+    return 0;
 }
 
 /* --- The task --- */
@@ -344,46 +370,61 @@ static bool is_wanted(const struct task *t)
     return !done;
 }
 
-static void resume(struct task *t)
+static void load_saved(struct walk *w)
 {
-    struct walk *w = t->state;
+    const struct task *t = w->task;
     Weir__PrivateRecord *r = saved_record(t);
     w->pass = accounts_followers_indexed(t->node->views) ? PASS_PUSHES : PASS_ALL_DEVICES;
     if (r != NULL) {
-        w->complete = r->live->done;
+        w->is_complete = r->live->done;
         w->beat = r->live->beat;
         w->pass = r->live->kind < PASSES ? (enum walk_pass)r->live->kind : PASS_NONE;
         w->place.partition = r->live->partition;
         (void)snprintf(w->place.name, sizeof(w->place.name), "%s", r->live->after);
         for (size_t i = 0; i < r->live->n_open; i++) {
-            (void)open_recipient(t, r->live->open[i]);
+            (void)open_recipient(w, r->live->open[i]);
         }
     }
     weir__private_record__free_unpacked(r, NULL);
-    w->begun = !w->complete;
-    if (w->begun) {
-        log_info("notifying", "channel=%s broadcast=%016" PRIx64, t->channel, t->id);
+}
+
+static int notify_all(struct walk *w)
+{
+    const struct task *t = w->task;
+    int rc = routine_init(t->node->env, &w->sender, "notifications", send_while_possible, w);
+    if (rc != 0) {
+        return rc;
     }
-    task_slice_start(t, 0, run_slice);
-}
-
-static void start(struct task *t)
-{
-    char key[PRIVATE_KEY_MAX];
-    private_key(PRIVATE_BODY(LIVE), t->channel, key);
-    task_catch_up(t, VIEW_PRIVATE, key, resume);
-}
-
-static void cleanup(struct task *t)
-{
-    struct walk *w = t->state;
+    log_info("notifying", "channel=%s broadcast=%016" PRIx64, t->channel, t->id);
+    routine_start(&w->sender, 0);
+    rc = write_until_complete(w);
+    routine_close(&w->sender, NULL, NULL);
     for (struct recipient *r = w->open; r < w->open + OPEN_MAX; r++) {
         transfer_cancel(r->transfer);
     }
-    if (w->begun) {
-        log_info("notified", "channel=%s broadcast=%016" PRIx64 " sent=%u postponed=%u end=%s",
-                 t->channel, t->id, w->n_sent, w->n_postponed, w->complete ? "complete" : "early");
+    log_info("notified", "channel=%s broadcast=%016" PRIx64 " sent=%u postponed=%u end=%s",
+             t->channel, t->id, w->n_sent, w->n_postponed, w->is_complete ? "complete" : "early");
+    return rc;
+}
+
+static int run(struct task *t)
+{
+    char key[PRIVATE_KEY_MAX];
+    private_key(PRIVATE_BODY(LIVE), t->channel, key);
+    int rc = task_catch_up(t, VIEW_PRIVATE, key);
+    if (rc != 0) {
+        return rc;
     }
+    struct walk *w = calloc(1, sizeof(*w));
+    if (w == NULL) {
+        return WEIR_ENOMEM;
+    }
+    w->task = t;
+    w->writer = fiber_current();
+    load_saved(w);
+    rc = w->is_complete ? 0 : notify_all(w);
+    free(w);
+    return rc;
 }
 
 static int load(void *owner)
@@ -396,8 +437,6 @@ const struct task_work notify_walk_work = {.kind = TASK_NOTIFY,
                                            .running_max = WALKS_MAX,
                                            .unclaimed_ms = UNCLAIMED_MS,
                                            .writes_outside = true,
-                                           .state_size = sizeof(struct walk),
                                            .load = load,
                                            .wanted = is_wanted,
-                                           .start = start,
-                                           .cleanup = cleanup};
+                                           .run = run};
