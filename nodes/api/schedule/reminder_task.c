@@ -8,7 +8,7 @@
 #include "nodes/api/notify/notifier.h"
 #include "nodes/api/notify/user.h"
 #include "nodes/api/schedule/reminders.h"
-#include "nodes/runtime/calls/calls.h"
+#include "nodes/runtime/await.h"
 #include "proto/calls/api.pb-c.h"
 
 #define AT_ONCE        64
@@ -19,20 +19,19 @@
 #define REFUSED_MS     60000 /* the user may still subscribe */
 
 struct recipient {
-    struct task *task;
+    struct sending *sending;
     char device[NOTIFY_ID_SIZE]; /* "": the mailbox */
     struct transfer *transfer;
     bool is_served;
 };
 
 struct sending {
-    char name[PRIVATE_NAME_MAX + 1]; /* of the records */
-    struct reminder_plan plan;
-    struct call *call;
+    struct task *task;
+    struct fiber *fiber;
+    const struct reminder_plan *plan;
     struct recipient recipients[RECIPIENTS_MAX];
     unsigned n_recipients, n_open;
     uint32_t wait_s; /* that a service has asked for */
-    bool is_done;
 };
 
 static struct api *api_of(const struct task *t)
@@ -42,89 +41,51 @@ static struct api *api_of(const struct task *t)
 
 /* --- Sending --- */
 
-static void on_saved(struct task *t)
-{
-    const struct sending *s = t->state;
-    t->wait_ms = 1000 * MAX(WAIT_MIN_S, MIN(s->wait_s, WAIT_MAX_S));
-    task_end(t, s->is_done ? 0 : WEIR_EUNAVAILABLE);
-}
-
-static void save(struct task *t)
-{
-    struct sending *s = t->state;
-    char *served[RECIPIENTS_MAX];
-    Weir__PrivateReminded m = WEIR__PRIVATE_REMINDED__INIT;
-    for (unsigned i = 0; i < s->n_recipients; i++) {
-        if (s->recipients[i].is_served) {
-            served[m.n_served++] = s->recipients[i].device;
-        }
-    }
-    s->is_done = m.n_served == s->n_recipients;
-    m.start_ms = s->plan.start_ms;
-    m.done = s->is_done;
-    m.served = served;
-    m.n_served = s->is_done ? 0 : m.n_served;
-    work_stop(&t->slice);
-    task_write(t, VIEW_PRIVATE, s->name, &m.base, on_saved);
-}
-
 static void on_sent(struct transfer *transfer)
 {
     struct recipient *r = transfer->data;
-    struct task *t = r->task;
-    struct sending *s = t->state;
+    struct sending *s = r->sending;
     char name[PRIVATE_NAME_MAX + 1];
-    (void)snprintf(name, sizeof(name), "%s%s%s", t->channel, r->device[0] != '\0' ? "." : "",
+    (void)snprintf(name, sizeof(name), "%s%s%s", s->task->channel, r->device[0] != '\0' ? "." : "",
                    r->device);
     r->transfer = NULL;
-    r->is_served = notify_sent(api_of(t)->notifier, name, transfer) != DELIVERY_LATER;
+    r->is_served = notify_sent(api_of(s->task)->notifier, name, transfer) != DELIVERY_LATER;
     s->wait_s = MAX(s->wait_s, transfer->retry_after_s);
     if (--s->n_open == 0) {
-        save(t);
+        fiber_wake(s->fiber);
     }
 }
 
-static void send_to(struct task *t, struct recipient *r)
+static int start_transfer(struct sending *s, struct recipient *r)
 {
-    struct sending *s = t->state;
     struct transfer *transfer = NULL;
-    int rc = reminder_transfer(api_of(t), &s->plan, t->channel, r->device, &transfer);
-    rc = rc == 0 ? transfer_start(transfer, on_sent) : rc;
-    r->is_served = rc == WEIR_ENOTFOUND;
-    if (rc == 0) {
-        transfer->data = r;
-        r->transfer = transfer;
-        s->n_open++;
+    int rc = reminder_transfer(api_of(s->task), s->plan, s->task->channel, r->device, &transfer);
+    if (rc != 0) {
+        return rc;
     }
+    rc = transfer_start(transfer, on_sent);
+    if (rc != 0) {
+        return rc;
+    }
+    transfer->data = r;
+    r->transfer = transfer;
+    s->n_open++;
+    return 0;
 }
 
-/* A transfer may wait in its lane. It must not begin after the event's deletion. */
-static void check_plan(struct task *t)
+static void add_recipient(struct sending *s, const char *device)
 {
-    const struct sending *s = t->state;
-    struct reminder_plan now;
-    reminder_plan(api_of(t), t->channel, t->id, &now);
-    if (now.action == REMINDER_SEND && now.start_ms == s->plan.start_ms) {
-        task_slice_start(t, CHECK_US, check_plan);
-    } else {
-        task_end(t, 0);
-    }
-}
-
-static void add_recipient(struct task *t, const char *device)
-{
-    struct sending *s = t->state;
     if (s->n_recipients < RECIPIENTS_MAX) {
         struct recipient *r = &s->recipients[s->n_recipients++];
-        r->task = t;
+        r->sending = s;
         (void)snprintf(r->device, sizeof(r->device), "%s", device);
     }
 }
 
-static int add_device(void *task, const Weir__PrivateRecord *record)
+static int add_device(void *sending, const Weir__PrivateRecord *record)
 {
     char user[NAME_LEN_MAX + 1];
-    add_recipient(task, notify_split(record->name, user));
+    add_recipient(sending, notify_split(record->name, user));
     return 0;
 }
 
@@ -138,166 +99,197 @@ static bool was_served(const Weir__PrivateReminded *earlier, int64_t start_ms, c
     return false;
 }
 
-static void send_all(struct task *t)
+static void start_transfers(struct sending *s, const char *name)
 {
-    struct sending *s = t->state;
     Weir__PrivateRecord *earlier = NULL;
-    add_recipient(t, "");
-    int rc = private_each_of(t->node->views, PRIVATE_BODY(DEVICE), t->channel, add_device, t);
-    if (rc != 0) {
-        task_end(t, rc);
-        return;
-    }
-    (void)private_get(t->node->views, PRIVATE_BODY(REMINDED), s->name, &earlier);
+    (void)private_get(s->task->node->views, PRIVATE_BODY(REMINDED), name, &earlier);
     for (unsigned i = 0; i < s->n_recipients; i++) {
         struct recipient *r = &s->recipients[i];
         r->is_served =
-            earlier != NULL && was_served(earlier->reminded, s->plan.start_ms, r->device);
+            earlier != NULL && was_served(earlier->reminded, s->plan->start_ms, r->device);
         if (!r->is_served) {
-            send_to(t, r);
+            r->is_served = start_transfer(s, r) == WEIR_ENOTFOUND;
         }
     }
     weir__private_record__free_unpacked(earlier, NULL);
-    if (s->n_open == 0) {
-        save(t);
-    } else {
-        task_slice_start(t, CHECK_US, check_plan);
+}
+
+static bool is_still_planned(const struct sending *s)
+{
+    struct reminder_plan now;
+    reminder_plan(api_of(s->task), s->task->channel, s->task->id, &now);
+    return now.action == REMINDER_SEND && now.start_ms == s->plan->start_ms;
+}
+
+/* A transfer may wait in its lane, and must not begin after the event's deletion. So this returns 0
+ * with open transfers if the plan has changed. */
+static int await_transfers(const struct sending *s)
+{
+    while (s->n_open > 0) {
+        const int rc = fiber_sleep(CHECK_US);
+        if (rc != 0 || !is_still_planned(s)) {
+            return rc;
+        }
+    }
+    return 0;
+}
+
+/* WEIR_EUNAVAILABLE: a recipient needs another try. */
+static int save(struct sending *s, const char *name)
+{
+    char *served[RECIPIENTS_MAX];
+    Weir__PrivateReminded m = WEIR__PRIVATE_REMINDED__INIT;
+    for (unsigned i = 0; i < s->n_recipients; i++) {
+        if (s->recipients[i].is_served) {
+            served[m.n_served++] = s->recipients[i].device;
+        }
+    }
+    const bool is_done = m.n_served == s->n_recipients;
+    m.start_ms = s->plan->start_ms;
+    m.done = is_done;
+    m.served = served;
+    m.n_served = is_done ? 0 : m.n_served;
+    const int rc = task_write(s->task, VIEW_PRIVATE, name, &m.base);
+    if (rc != 0) {
+        return rc;
+    }
+    s->task->wait_ms = 1000 * MAX(WAIT_MIN_S, MIN(s->wait_s, WAIT_MAX_S));
+    return is_done ? 0 : WEIR_EUNAVAILABLE;
+}
+
+static int send_all(struct task *t, const char *name, const struct reminder_plan *plan)
+{
+    struct sending s = {.task = t, .fiber = fiber_current(), .plan = plan};
+    add_recipient(&s, "");
+    int rc = private_each_of(t->node->views, PRIVATE_BODY(DEVICE), t->channel, add_device, &s);
+    if (rc != 0) {
+        return rc;
+    }
+    start_transfers(&s, name);
+    rc = await_transfers(&s);
+    for (unsigned i = 0; i < s.n_recipients; i++) {
+        transfer_cancel(s.recipients[i].transfer);
+    }
+    if (rc != 0 || s.n_open > 0) {
+        return rc;
+    }
+    return save(&s, name);
+}
+
+/* --- Asking a home of the channel --- */
+
+struct home_answer {
+    bool has_arrived, is_admitted, knows_events;
+};
+
+static void take_answer(void *ret_answer, int rc, const void *message)
+{
+    const Weir__WatchRightReply *reply = message;
+    if (rc == 0) {
+        *(struct home_answer *)ret_answer =
+            (struct home_answer){.has_arrived = true,
+                                 .is_admitted = reply->is_admitted,
+                                 .knows_events = reply->knows_events};
     }
 }
 
 /* The event may have got another audience while the home was asked. */
-static bool is_admitted(const struct task *t, const Weir__WatchRightReply *reply,
-                        const struct reminder_plan *now)
+static bool is_admitted(const struct node *node, const struct home_answer *answer,
+                        const struct reminder_plan *asked, const struct reminder_plan *now)
 {
-    const struct sending *s = t->state;
-    return reply->is_admitted && now->event.changes == s->plan.event.changes &&
-           (reply->knows_events || reminder_is_for_channel(t->node, now));
+    return answer->is_admitted && now->event.changes == asked->event.changes &&
+           (answer->knows_events || reminder_is_for_channel(node, now));
 }
 
-static void on_home_answer(void *data, int rc, const void *message)
+static int send_if_admitted(struct task *t, const char *name, struct reminder_plan *plan)
 {
-    const Weir__WatchRightReply *reply = message;
-    struct task *t = data;
-    struct sending *s = t->state;
+    struct home_answer answer = {0};
+    Weir__WatchRightRequest request = WEIR__WATCH_RIGHT_REQUEST__INIT;
+    request.channel = plan->event.channel;
+    request.user = t->channel;
+    request.n_periods_ms = plan->periods.n;
+    request.periods_ms = plan->periods.at_ms;
+    const int rc = await_call(t->node, NULL, &request.base, take_answer, &answer);
+    if (rc != 0) {
+        return rc;
+    }
     struct reminder_plan now;
     reminder_plan(api_of(t), t->channel, t->id, &now);
     if (now.action != REMINDER_SEND) {
-        task_end(t, 0);
-    } else if (rc == 0 && is_admitted(t, reply, &now)) {
-        s->plan = now;
-        send_all(t);
-    } else {
-        t->wait_ms = rc == 0 ? REFUSED_MS : 0;
-        task_end(t, WEIR_EUNAVAILABLE);
+        return 0;
     }
-}
-
-static void ask_home(struct task *t)
-{
-    struct sending *s = t->state;
-    Weir__WatchRightRequest request = WEIR__WATCH_RIGHT_REQUEST__INIT;
-    request.channel = s->plan.event.channel;
-    request.user = t->channel;
-    request.n_periods_ms = s->plan.periods.n;
-    request.periods_ms = s->plan.periods.at_ms;
-    int rc = call_home(t->node, &request.base, on_home_answer, t, &s->call);
-    if (rc != 0) {
-        task_end(t, rc);
+    if (!is_admitted(t->node, &answer, plan, &now)) {
+        t->wait_ms = answer.has_arrived ? REFUSED_MS : 0;
+        return WEIR_EUNAVAILABLE;
     }
+    return send_all(t, name, &now);
 }
 
 /* --- Erasing --- */
 
-static void on_erased(struct task *t)
-{
-    task_end(t, 0);
-}
-
 /* One record at a time: the task is wanted again while the other one is left. A reminder that is
  * cancelled already is not erased again, because the user may just be asking for a new one. */
-static void erase(struct task *t)
+static int erase(struct task *t, const char *name)
 {
-    const struct sending *s = t->state;
     Weir__PrivateRecord *asked = NULL;
     union record_body empty;
-    int rc = private_get(t->node->views, PRIVATE_BODY(REMINDER), s->name, &asked);
+    int rc = private_get(t->node->views, PRIVATE_BODY(REMINDER), name, &asked);
     weir__private_record__free_unpacked(asked, NULL);
     Weir__PrivateRecord__BodyCase kind = rc == 0 ? PRIVATE_BODY(REMINDER) : PRIVATE_BODY(REMINDED);
-    task_write(t, VIEW_PRIVATE, s->name, record_body_init(&empty, VIEW_PRIVATE, kind), on_erased);
+    return task_write(t, VIEW_PRIVATE, name, record_body_init(&empty, VIEW_PRIVATE, kind));
 }
 
 /* --- The task --- */
 
-static void follow_plan(struct task *t)
-{
-    struct sending *s = t->state;
-    reminder_plan(api_of(t), t->channel, t->id, &s->plan);
-    if (s->plan.action == REMINDER_SEND && s->plan.needs_home) {
-        ask_home(t);
-    } else if (s->plan.action == REMINDER_SEND) {
-        send_all(t);
-    } else if (s->plan.action == REMINDER_ERASE) {
-        erase(t);
-    } else {
-        task_end(t, 0);
-    }
-}
-
-static void catch_up_with(struct task *t, Weir__PrivateRecord__BodyCase kind, const char *name,
-                          task_step_cb next)
+static int catch_up_with(struct task *t, Weir__PrivateRecord__BodyCase kind, const char *name)
 {
     char key[PRIVATE_KEY_MAX];
     private_key(kind, name, key);
-    task_catch_up(t, VIEW_PRIVATE, key, next);
+    return task_catch_up(t, VIEW_PRIVATE, key);
 }
 
-/* This comes last, so that the plan knows every deletion that has been answered. */
-static void see_event(struct task *t)
+/* The event comes last, so that the plan knows every deletion that has been answered. */
+static int catch_up_with_schedule(struct task *t, const char *channel)
 {
-    const struct sending *s = t->state;
-    char name[PRIVATE_NAME_MAX + 1];
+    char event[PRIVATE_NAME_MAX + 1];
+    const int rc = catch_up_with(t, PRIVATE_BODY(HOLIDAYS), channel);
+    if (rc != 0) {
+        return rc;
+    }
+    event_record_name(channel, t->id, event);
+    return catch_up_with(t, PRIVATE_BODY(EVENT), event);
+}
+
+static int catch_up_for_plan(struct task *t, const char *name)
+{
     Weir__PrivateRecord *asked = NULL;
-    if (private_get(t->node->views, PRIVATE_BODY(REMINDER), s->name, &asked) != 0) {
-        follow_plan(t);
-        return;
+    int rc = catch_up_with(t, PRIVATE_BODY(REMINDED), name);
+    if (rc != 0) {
+        return rc;
     }
-    event_record_name(asked->reminder->channel, t->id, name);
+    rc = catch_up_with(t, PRIVATE_BODY(REMINDER), name);
+    if (rc != 0 || private_get(t->node->views, PRIVATE_BODY(REMINDER), name, &asked) != 0) {
+        return rc;
+    }
+    rc = catch_up_with_schedule(t, asked->reminder->channel);
     weir__private_record__free_unpacked(asked, NULL);
-    catch_up_with(t, PRIVATE_BODY(EVENT), name, follow_plan);
+    return rc;
 }
 
-static void see_holidays(struct task *t)
+static int run(struct task *t)
 {
-    const struct sending *s = t->state;
-    Weir__PrivateRecord *asked = NULL;
-    if (private_get(t->node->views, PRIVATE_BODY(REMINDER), s->name, &asked) != 0) {
-        follow_plan(t);
-        return;
+    char name[PRIVATE_NAME_MAX + 1]; /* of the records */
+    struct reminder_plan plan;
+    event_record_name(t->channel, t->id, name);
+    const int rc = catch_up_for_plan(t, name);
+    if (rc != 0) {
+        return rc;
     }
-    catch_up_with(t, PRIVATE_BODY(HOLIDAYS), asked->reminder->channel, see_event);
-    weir__private_record__free_unpacked(asked, NULL);
-}
-
-static void see_reminder(struct task *t)
-{
-    const struct sending *s = t->state;
-    catch_up_with(t, PRIVATE_BODY(REMINDER), s->name, see_holidays);
-}
-
-static void start(struct task *t)
-{
-    struct sending *s = t->state;
-    event_record_name(t->channel, t->id, s->name);
-    catch_up_with(t, PRIVATE_BODY(REMINDED), s->name, see_reminder);
-}
-
-static void cleanup(struct task *t)
-{
-    struct sending *s = t->state;
-    call_cancel(&s->call);
-    for (unsigned i = 0; i < s->n_recipients; i++) {
-        transfer_cancel(s->recipients[i].transfer);
+    reminder_plan(api_of(t), t->channel, t->id, &plan);
+    if (plan.action == REMINDER_SEND) {
+        return plan.needs_home ? send_if_admitted(t, name, &plan) : send_all(t, name, &plan);
     }
+    return plan.action == REMINDER_ERASE ? erase(t, name) : 0;
 }
 
 /* The queue forgets a task that is not wanted, so a sweep must offer it again in time. */
@@ -320,8 +312,6 @@ static int load(void *reminders)
 const struct task_work reminder_work = {.kind = TASK_REMIND,
                                         .running_max = AT_ONCE,
                                         .writes_outside = true,
-                                        .state_size = sizeof(struct sending),
                                         .load = load,
                                         .wanted = is_wanted,
-                                        .start = start,
-                                        .cleanup = cleanup};
+                                        .run = run};

@@ -11,19 +11,17 @@
 #define REST_FACTOR 10
 #define REST_MAX_MS 60000
 
-static void run_slice(struct work *work);
-
 static int64_t now_ms(const struct reminders *r)
 {
     return env_wall_ms(r->api->node->env);
 }
 
-static void await_sweep(struct reminders *r)
+static void plan_sweep(struct reminders *r)
 {
     int64_t left_ms = MAX(r->due_ms, r->rested_ms) - now_ms(r);
     left_ms = MAX(left_ms, 0);
     left_ms = MIN(left_ms, PAUSE_MAX_MS);
-    work_start(&r->sweep, (uint64_t)left_ms * 1000, run_slice);
+    routine_start(&r->sweep, (uint64_t)left_ms * 1000);
 }
 
 void reminders_sweep_at(struct reminders *r, int64_t due_ms)
@@ -32,8 +30,8 @@ void reminders_sweep_at(struct reminders *r, int64_t due_ms)
         return;
     }
     r->due_ms = due_ms;
-    if (!r->is_sweeping) {
-        await_sweep(r);
+    if (r->sweep.fiber == NULL) {
+        plan_sweep(r);
     }
 }
 
@@ -54,42 +52,33 @@ static int visit(void *data, const Weir__PrivateRecord *record)
     return 0;
 }
 
-static void visit_next(struct reminders *r, Weir__PrivateRecord__BodyCase kind)
+static int visit_all(struct reminders *r, Weir__PrivateRecord__BodyCase kind)
 {
-    r->kind = kind;
-    r->place = (struct private_place){0};
-}
-
-static void end_sweep(struct reminders *r)
-{
-    int64_t rest_ms = (now_ms(r) - r->began_ms) * REST_FACTOR;
-    r->is_sweeping = false;
-    r->rested_ms = now_ms(r) + MIN(rest_ms, REST_MAX_MS);
-    await_sweep(r);
+    struct private_place place = {0};
+    for (;;) {
+        int rc = fiber_sleep(0);
+        if (rc != 0) {
+            return rc;
+        }
+        rc = private_slice(r->api->node->views, kind, &place, SLICE_RECORDS, visit, r);
+        if (rc <= 0) {
+            return rc;
+        }
+    }
 }
 
 /* The second kind finds what was sent for a reminder that is gone. */
-static void run_slice(struct work *work)
+static void sweep(void *reminders)
 {
-    struct reminders *r = work->data;
-    if (!r->is_sweeping) {
-        r->is_sweeping = true;
-        r->began_ms = now_ms(r);
-        r->due_ms = EVENT_NEVER;
-        visit_next(r, PRIVATE_BODY(REMINDER));
-    }
-    int rc = private_slice(r->api->node->views, r->kind, &r->place, SLICE_RECORDS, visit, r);
-    if (rc < 0) {
+    struct reminders *r = reminders;
+    const int64_t began_ms = now_ms(r);
+    r->due_ms = EVENT_NEVER;
+    if (visit_all(r, PRIVATE_BODY(REMINDER)) != 0 || visit_all(r, PRIVATE_BODY(REMINDED)) != 0) {
         r->due_ms = now_ms(r) + RETRY_MS;
     }
-    if (rc < 0 || (rc == 0 && r->kind == PRIVATE_BODY(REMINDED))) {
-        end_sweep(r);
-        return;
-    }
-    if (rc == 0) {
-        visit_next(r, PRIVATE_BODY(REMINDED));
-    }
-    work_start(work, 0, run_slice);
+    const int64_t rest_ms = (now_ms(r) - began_ms) * REST_FACTOR;
+    r->rested_ms = now_ms(r) + MIN(rest_ms, REST_MAX_MS);
+    plan_sweep(r);
 }
 
 static void on_record(void *data, const struct view_event *event)
@@ -120,13 +109,12 @@ static void on_skipped(void *reminders, enum view_topic topic, uint32_t partitio
 int reminders_new(struct api *api, struct reminders **ret_reminders, struct error *err)
 {
     struct reminders *r = calloc(1, sizeof(*r));
-    if (r == NULL || work_init(api->node->env, &r->sweep) != 0) {
+    if (r == NULL || routine_init(api->node->env, &r->sweep, "reminders", sweep, r) != 0) {
         free(r);
         return error_set(err, WEIR_ENOMEM, "reminders: out of memory");
     }
     *ret_reminders = r;
     r->api = api;
-    r->sweep.data = r;
     r->due_ms = EVENT_NEVER;
     r->listener = (struct view_listener){.data = r, .event = on_record, .skipped = on_skipped};
     views_listen(api->node->views, VIEW_PRIVATE, &r->listener);
@@ -138,7 +126,7 @@ void reminders_stop(struct reminders *r)
 {
     if (r != NULL) {
         views_unlisten(&r->listener);
-        work_close(&r->sweep);
+        routine_close(&r->sweep, NULL, NULL);
         api_stop_queue(r->api, r->queue);
     }
 }

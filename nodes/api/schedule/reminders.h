@@ -6,6 +6,7 @@
 #ifndef NODES_API_SCHEDULE_REMINDERS_H
 #define NODES_API_SCHEDULE_REMINDERS_H
 
+#include "base/fiber/routine.h"
 #include "net/transfer.h"
 #include "nodes/api/accounts/email.h"
 #include "nodes/runtime/task_queue.h"
@@ -15,12 +16,8 @@ struct reminders {
     struct api *api;
     struct task_queue *queue;
     struct view_listener listener;
-    struct work sweep;
+    struct routine sweep;
     int64_t due_ms, rested_ms; /* the next sweep waits for both */
-    bool is_sweeping;
-    int64_t began_ms;                   /* of this sweep */
-    Weir__PrivateRecord__BodyCase kind; /* that it visits */
-    struct private_place place;
 };
 
 /* Free *ret_reminders after a failure, too. */
