@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/fiber/signal.h"
 #include "base/logging.h"
 #include "base/text/strbuf.h"
 #include "net/transfer.h"
@@ -29,16 +30,19 @@ struct sso_sweep {
     struct confirmation places[CHECKS_MAX]; /* the user of a free one is "" */
     unsigned n_checks;
 
-    struct task *task; /* NULL: it does not run here */
-    struct private_place next;
-    bool awaits_place;
-    bool has_work; /* the pass has met managed accounts, or has started a check */
+    struct task *task;   /* NULL: it does not run here */
+    struct fiber *fiber; /* of that task */
+    bool awaits_place, has_new_setting;
+    struct fiber_signal may_continue;
     unsigned n_failures;
     struct backoff backoff;
-    bool has_probed; /* the pass has asked about an account in spite of its pause */
 };
 
-static void run_slice(struct task *task);
+struct pass {
+    struct sso_sweep *sweep;
+    bool has_work;   /* it has met managed accounts, or has started a check */
+    bool has_probed; /* it has asked about an account in spite of its pause */
+};
 
 /* --- Checks --- */
 
@@ -78,9 +82,8 @@ static void on_checked(struct confirmation *confirmation)
     }
     *confirmation = (struct confirmation){0};
     s->n_checks--;
-    if (s->awaits_place && s->task != NULL) {
-        s->awaits_place = false;
-        task_slice_start(s->task, 0, run_slice);
+    if (s->awaits_place) {
+        fiber_signal_raise(&s->may_continue);
     }
 }
 
@@ -116,84 +119,105 @@ static bool may_run_here(const struct sso_sweep *s)
 /* Each pass asks about one paused account, so that the alert about failures goes on firing. */
 static int visit_link(void *data, const Weir__PrivateRecord *record)
 {
-    struct sso_sweep *s = data;
+    struct pass *pass = data;
+    struct sso_sweep *s = pass->sweep;
     char user[NAME_LEN_MAX + 1];
     /* The other record of a link is under the person's name, which is longer. */
     if (!str_copy_n(user, sizeof(user), record->name, strcspn(record->name, "."))) {
         return 0;
     }
     bool is_paused = backoff_is_paused(&s->backoff, user);
-    bool spares_provider = s->n_failures >= FAILURES_MAX || (is_paused && s->has_probed);
+    bool spares_provider = s->n_failures >= FAILURES_MAX || (is_paused && pass->has_probed);
     int rc = confirm_is_needed(s->api, user, spares_provider);
-    s->has_work |= rc != 0;
+    pass->has_work |= rc != 0;
     if (rc <= 0 || place_of(s, user) != NULL) {
         return 0; /* the next pass meets an unreadable account again */
     }
     if (s->n_checks >= PASS_CHECKS_MAX) {
         return NO_PLACE;
     }
-    s->has_probed |= is_paused;
+    pass->has_probed |= is_paused;
     start_check(s, user, spares_provider);
     return 0;
 }
 
-static void begin_pass(struct sso_sweep *s, uint64_t delay_us)
+static int await_place(struct sso_sweep *s)
 {
-    s->next = (struct private_place){0};
+    s->awaits_place = true;
+    const int rc = fiber_signal_await(&s->may_continue, "checks");
     s->awaits_place = false;
-    s->has_work = false;
-    s->has_probed = false;
-    backoff_begin_pass(&s->backoff);
-    task_slice_start(s->task, delay_us, run_slice);
+    return rc;
 }
 
-static void end_pass(struct sso_sweep *s)
+/* It begins after the pause. A new setting ends it early. */
+static int run_pass(struct pass *pass, uint64_t pause_us)
 {
+    struct sso_sweep *s = pass->sweep;
     const struct node *node = s->api->node;
-    if (!s->has_work && s->n_checks == 0) {
-        task_end(s->task, 0);
-        return;
+    struct private_place next = {0};
+    backoff_begin_pass(&s->backoff);
+    for (;;) {
+        int rc = fiber_sleep(pause_us);
+        if (rc != 0 || s->has_new_setting) {
+            return rc;
+        }
+        if (!may_run_here(s)) {
+            return WEIR_EUNAVAILABLE;
+        }
+        if (next.partition == 0 && next.name[0] == '\0') {
+            s->n_failures = 0;
+        }
+        pass->has_work |= may_be_managed(node);
+        const int result =
+            private_slice(node->views, PRIVATE_BODY(LINK), &next, SLICE_RECORDS, visit_link, pass);
+        if (result == 0) {
+            return 0;
+        }
+        rc = result == NO_PLACE ? await_place(s) : 0;
+        if (rc != 0) {
+            return rc;
+        }
+        pause_us = result < 0 ? RETRY_US : 0;
     }
-    uint64_t rest_us = (uint64_t)confirm_interval_ms(node->config) * 1000 / CONFIRM_PARTS;
-    begin_pass(s, may_be_managed(node) ? rest_us : RETRY_US);
 }
 
-static void run_slice(struct task *task)
+static uint64_t rest_us(const struct node *node)
 {
-    struct sso_sweep *s = task->owner;
-    if (!may_run_here(s)) {
-        task_end(task, WEIR_EUNAVAILABLE);
-        return;
+    if (!may_be_managed(node)) {
+        return RETRY_US;
     }
-    if (s->next.partition == 0 && s->next.name[0] == '\0') {
-        s->n_failures = 0;
-    }
-    s->has_work |= may_be_managed(task->node);
-    int rc = private_slice(task->node->views, PRIVATE_BODY(LINK), &s->next, SLICE_RECORDS,
-                           visit_link, s);
-    if (rc == NO_PLACE) {
-        s->awaits_place = true;
-    } else if (rc == 0) {
-        end_pass(s);
-    } else {
-        task_slice_start(task, rc < 0 ? RETRY_US : 0, run_slice);
+    return (uint64_t)confirm_interval_ms(node->config) * 1000 / CONFIRM_PARTS;
+}
+
+static int run_passes(struct sso_sweep *s)
+{
+    uint64_t pause_us = 0;
+    for (;;) {
+        struct pass pass = {.sweep = s};
+        s->has_new_setting = false;
+        const int rc = run_pass(&pass, pause_us);
+        if (rc != 0) {
+            return rc;
+        }
+        if (!s->has_new_setting && !pass.has_work && s->n_checks == 0) {
+            return 0;
+        }
+        pause_us = s->has_new_setting ? 0 : rest_us(s->api->node);
     }
 }
 
 /* --- The task --- */
 
-static void start(struct task *task)
+static int run(struct task *task)
 {
     struct sso_sweep *s = task->owner;
     s->task = task;
-    begin_pass(s, 0);
-}
-
-static void cleanup(struct task *task)
-{
-    struct sso_sweep *s = task->owner;
+    s->fiber = fiber_current();
+    const int rc = run_passes(s);
     s->task = NULL;
+    s->fiber = NULL;
     backoff_close(&s->backoff);
+    return rc;
 }
 
 static bool is_wanted(const struct task *task)
@@ -221,13 +245,22 @@ static const struct task_work work = {.kind = TASK_CONFIRM_USERS,
                                       .load = load,
                                       .wanted = is_wanted,
                                       .must_wait = must_wait,
-                                      .start = start,
-                                      .cleanup = cleanup};
+                                      .run = run};
+
+static void restart_pass(struct sso_sweep *s)
+{
+    s->has_new_setting = true;
+    if (s->awaits_place) {
+        fiber_signal_raise(&s->may_continue);
+    } else {
+        fiber_wake(s->fiber);
+    }
+}
 
 static void follow_setting(struct sso_sweep *s)
 {
     if (s->task != NULL) {
-        begin_pass(s, 0);
+        restart_pass(s);
     } else if (views_ready(s->api->node->views)) {
         (void)task_offer(s->queue, TASK_NAME, TASK_ID);
     }
