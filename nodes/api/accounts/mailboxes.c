@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/fiber/routine.h"
 #include "nodes/api/accounts/email.h"
 #include "nodes/homes/homes.h"
 
@@ -97,9 +98,12 @@ void mailbox_user(struct api *api, const char *address, char ret_user[NAME_LEN_M
 
 struct mailbox_filler {
     struct api *api;
-    struct work work;
-    struct private_place place;
-    unsigned n_added; /* in this pass */
+    struct routine routine;
+};
+
+struct pass {
+    struct api *api;
+    unsigned n_added;
 };
 
 static bool has_entry(struct views *views, const char *name)
@@ -119,52 +123,67 @@ static void add_entry(const struct node *node, const char *name)
 
 static int fill_one(void *data, const Weir__PrivateRecord *record)
 {
-    struct mailbox_filler *f = data;
+    struct pass *pass = data;
     char user[NAME_LEN_MAX + 1], name[PRIVATE_NAME_MAX + 1];
     (void)snprintf(user, sizeof(user), "%.*s", (int)strcspn(record->name, "."), record->name);
-    if (entry_of(f->api, user, name) && !has_entry(f->api->node->views, name)) {
-        add_entry(f->api->node, name);
-        f->n_added++;
+    if (entry_of(pass->api, user, name) && !has_entry(pass->api->node->views, name)) {
+        add_entry(pass->api->node, name);
+        pass->n_added++;
     }
     return 0;
 }
 
-static void fill_slice(struct work *work)
+static int await_views(struct views *views)
 {
-    struct mailbox_filler *f = work->data;
-    const struct node *node = f->api->node;
-    unsigned n_before = f->n_added;
-    if (!views_current(node->views) || !private_at_level(node->views, VIEW_RULES_8)) {
-        work_start(work, POLL_US, fill_slice);
-        return;
+    while (!views_current(views) || !private_at_level(views, VIEW_RULES_8)) {
+        const int rc = fiber_sleep(POLL_US);
+        if (rc != 0) {
+            return rc;
+        }
     }
-    if (has_entry(node->views, COMPLETE)) {
-        return;
+    return 0;
+}
+
+/* True: the view says that the filling is complete. */
+static bool run_pass(struct api *api)
+{
+    struct views *views = api->node->views;
+    struct pass pass = {.api = api};
+    struct private_place place = {0};
+    while (await_views(views) == 0) {
+        if (has_entry(views, COMPLETE)) {
+            return true;
+        }
+        const unsigned n_before = pass.n_added;
+        int rc = private_slice(views, PRIVATE_BODY(EMAIL), &place, SLICE_RECORDS, fill_one, &pass);
+        if (rc == 0 && pass.n_added == 0) {
+            add_entry(api->node, COMPLETE);
+        }
+        if (rc <= 0 || fiber_sleep(pass.n_added > n_before ? WRITE_PAUSE_US : 0) != 0) {
+            return false;
+        }
     }
-    int rc = private_slice(node->views, PRIVATE_BODY(EMAIL), &f->place, SLICE_RECORDS, fill_one, f);
-    if (rc > 0) {
-        work_start(work, f->n_added > n_before ? WRITE_PAUSE_US : 0, fill_slice);
-        return;
+    return false;
+}
+
+static void fill(void *filler)
+{
+    struct mailbox_filler *f = filler;
+    if (!run_pass(f->api)) {
+        routine_start(&f->routine, POLL_US);
     }
-    if (rc == 0 && f->n_added == 0) {
-        add_entry(node, COMPLETE);
-    }
-    f->place = (struct private_place){0};
-    f->n_added = 0;
-    work_start(work, POLL_US, fill_slice);
 }
 
 int mailbox_filler_new(struct api *api, struct mailbox_filler **ret_filler, struct error *err)
 {
     struct mailbox_filler *f = calloc(1, sizeof(*f));
-    if (f == NULL || work_init(api->node->env, &f->work) != 0) {
+    if (f == NULL || routine_init(api->node->env, &f->routine, "mailboxes", fill, f) != 0) {
         free(f);
         return error_set(err, WEIR_ENOMEM, "api: out of memory");
     }
     f->api = api;
-    f->work.data = f;
     uint64_t rank = homes_rank(api->node->homes, HOMES_DIRECTORY, 0);
-    work_start(&f->work, POLL_US * (1 + rank), fill_slice);
+    routine_start(&f->routine, POLL_US * (1 + rank));
     *ret_filler = f;
     return 0;
 }
@@ -172,7 +191,7 @@ int mailbox_filler_new(struct api *api, struct mailbox_filler **ret_filler, stru
 void mailbox_filler_free(struct mailbox_filler *f)
 {
     if (f != NULL) {
-        work_close(&f->work);
+        routine_close(&f->routine, NULL, NULL);
         free(f);
     }
 }
