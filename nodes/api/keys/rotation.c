@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/fiber/routine.h"
 #include "base/logging.h"
 #include "base/system/period.h"
 #include "base/text/strbuf.h"
@@ -18,7 +19,7 @@
 #include "nodes/api/payments/payments.h"
 #include "nodes/api/subject.h"
 #include "nodes/homes/homes.h"
-#include "nodes/runtime/calls/calls.h"
+#include "nodes/runtime/await.h"
 #include "nodes/site/secrets/keyring.h"
 #include "proto/calls/api.pb-c.h"
 
@@ -28,18 +29,17 @@
 
 struct rotation {
     struct api *api;
-    struct work work;
+    struct routine poll;
     struct view_listener listener;
     struct resealer *resealer;
     bool derived; /* the keys that follow from api->seal */
-    /* A comparison of all nodes: */
-    struct fanout *fanout;
-    struct keyring keyring;   /* at its start */
+};
+
+struct comparison {
+    const struct node *node;
     char common[REPORT_SIZE]; /* key and state of the first node; "": none has replied */
     bool may_act;
 };
-
-static void poll_state(struct work *work);
 
 /* --- Following the log --- */
 
@@ -72,56 +72,44 @@ static void on_event(void *data, const struct view_event *event)
 
 /* --- Steps --- */
 
-static bool is_unchanged(const struct rotation *r)
+static bool is_unchanged(const struct node *node, const struct keyring *k)
 {
     struct keyring now;
-    keyring_load(r->api->node, &now);
-    return strcmp(now.id, r->keyring.id) == 0 && views_current(r->api->node->views);
+    keyring_load(node, &now);
+    return strcmp(now.id, k->id) == 0 && views_current(node->views);
 }
 
-static void reseal(struct work *work)
+/* False: a later poll tries again. */
+static bool reseal_all(struct rotation *r, const struct keyring *k)
 {
-    struct rotation *r = work->data;
-    const struct seal *seal = &r->keyring.seal;
-    switch (is_unchanged(r) ? resealer_step(r->resealer) : RESEAL_FAILED) {
-    case RESEAL_MORE:
-        work_start(work, 0, reseal);
-        return;
-    case RESEAL_WRITING:
-        work_start(work, WRITING_US, reseal);
-        return;
-    case RESEAL_COMPLETE:
-        log_info("key_complete", "what=\"all data has accounts.key; an old key can be removed\"");
-        keyring_store(r->api->node, seal->hash_key, seal->key, true);
-        break;
-    case RESEAL_FAILED:
-        break;
+    uint64_t pause_us = 0;
+    resealer_rewind(r->resealer);
+    while (fiber_sleep(pause_us) == 0 && is_unchanged(r->api->node, k)) {
+        const enum reseal_result result = resealer_step(r->resealer);
+        if (result == RESEAL_COMPLETE || result == RESEAL_FAILED) {
+            return result == RESEAL_COMPLETE;
+        }
+        pause_us = result == RESEAL_WRITING ? WRITING_US : 0;
     }
-    work_start(work, POLL_US, poll_state);
+    return false;
 }
 
-static void on_compared(void *data)
+static void take_step(struct rotation *r, const struct keyring *k)
 {
-    struct rotation *r = data;
-    const struct keyring *k = &r->keyring;
-    bool acts = r->may_act && is_unchanged(r);
-    if (acts && k->state == KEYRING_RESEALING) {
-        resealer_rewind(r->resealer);
-        work_start(&r->work, 0, reseal);
-        return;
-    }
-    if (acts) {
+    if (k->state == KEYRING_WAITING) {
         log_info("key_changed", "what=\"all nodes have the new key; stored data follows\"");
         keyring_store(r->api->node, k->seal.hash_key, k->wanted, false);
+    } else if (reseal_all(r, k)) {
+        log_info("key_complete", "what=\"all data has accounts.key; an old key can be removed\"");
+        keyring_store(r->api->node, k->seal.hash_key, k->seal.key, true);
     }
-    work_start(&r->work, POLL_US, poll_state);
 }
 
 /* --- Comparing the nodes. Of the directory's homes, the one with the lowest id acts --- */
 
-static bool allows_step(struct rotation *r, uint32_t node_id, const Weir__KeysReply *theirs)
+static bool allows_step(struct comparison *c, uint32_t node_id, const Weir__KeysReply *theirs)
 {
-    const struct node *node = r->api->node;
+    const struct node *node = c->node;
     char report[REPORT_SIZE];
     if (!theirs->api &&
         (strcmp(theirs->state, "unused") == 0 || strcmp(theirs->state, "misfit") == 0)) {
@@ -134,74 +122,82 @@ static bool allows_step(struct rotation *r, uint32_t node_id, const Weir__KeysRe
     if (!str_format(report, sizeof(report), "%s %s", theirs->key, theirs->state)) {
         return false;
     }
-    if (r->common[0] == '\0') {
-        memcpy(r->common, report, sizeof(report));
+    if (c->common[0] == '\0') {
+        memcpy(c->common, report, sizeof(report));
     }
-    return strcmp(report, r->common) == 0;
+    return strcmp(report, c->common) == 0;
 }
 
 static void on_reply(void *data, uint32_t node_id, int rc, const void *reply)
 {
-    struct rotation *r = data;
-    r->may_act = r->may_act && rc == 0 && allows_step(r, node_id, reply);
+    struct comparison *c = data;
+    c->may_act = c->may_act && rc == 0 && allows_step(c, node_id, reply);
 }
 
 static bool is_undecided(void *data, uint32_t node_id)
 {
     (void)node_id;
-    return ((const struct rotation *)data)->may_act;
+    return ((const struct comparison *)data)->may_act;
 }
 
-/* False: it has not begun. */
-static bool compare_nodes(struct rotation *r)
+/* False: the comparison has not taken place. */
+static bool compare_nodes(const struct node *node, bool *ret_may_act)
 {
-    const struct node *node = r->api->node;
     const Weir__KeysRequest request = WEIR__KEYS_REQUEST__INIT;
-    const struct fanout_events events = {r, is_undecided, on_reply, on_compared};
-    r->common[0] = '\0';
-    r->may_act = node_is_holder(node, HOMES_DIRECTORY, node->self->id);
-    return r->may_act && fanout_start(node, &request.base, &events, &r->fanout) == 0;
+    struct comparison c = {.node = node, .may_act = true};
+    const struct fanout_events events = {.data = &c, .wants = is_undecided, .each = on_reply};
+    if (!node_is_holder(node, HOMES_DIRECTORY, node->self->id) ||
+        await_fanout(node, &request.base, events) != 0) {
+        return false;
+    }
+    *ret_may_act = c.may_act;
+    return true;
 }
 
-static void poll_state(struct work *work)
+static void poll_state(void *rotation)
 {
-    struct rotation *r = work->data;
+    struct rotation *r = rotation;
     const struct node *node = r->api->node;
-    struct keyring *k = &r->keyring;
+    struct keyring k = {.state = KEYRING_UNKNOWN};
+    bool may_act = false;
     follow(r);
-    k->state = KEYRING_UNKNOWN;
     if (views_current(node->views) && private_at_level(node->views, VIEW_RULES_9)) {
-        keyring_check(node, k);
+        keyring_check(node, &k);
     }
-    if ((k->state == KEYRING_WAITING || k->state == KEYRING_RESEALING) && compare_nodes(r)) {
+    if ((k.state == KEYRING_WAITING || k.state == KEYRING_RESEALING) &&
+        compare_nodes(node, &may_act)) {
+        if (may_act && is_unchanged(node, &k)) {
+            take_step(r, &k);
+        }
+        routine_start(&r->poll, POLL_US);
         return;
     }
-    if (k->state == KEYRING_UNRECORDED) {
-        keyring_store(node, k->seal.hash_key, k->seal.key, !k->has_data);
+    if (k.state == KEYRING_UNRECORDED) {
+        keyring_store(node, k.seal.hash_key, k.seal.key, !k.has_data);
     }
-    if (k->state == KEYRING_MISFIT && strcmp(node->config->accounts_lost_key, k->id) == 0) {
-        log_warn("key_given_up", "id=%s", k->id);
-        keyring_store(node, k->wanted, k->wanted, false);
+    if (k.state == KEYRING_MISFIT && strcmp(node->config->accounts_lost_key, k.id) == 0) {
+        log_warn("key_given_up", "id=%s", k.id);
+        keyring_store(node, k.wanted, k.wanted, false);
     }
-    work_start(work, period_left_us(env_now_ns(node->env), POLL_US), poll_state);
+    routine_start(&r->poll, period_left_us(env_now_ns(node->env), POLL_US));
 }
 
 static int rotation_start(struct api *api, struct error *err)
 {
     struct rotation *r = calloc(1, sizeof(*r));
     struct resealer *resealer = resealer_new(api);
-    if (r == NULL || resealer == NULL || work_init(api->node->env, &r->work) != 0) {
+    if (r == NULL || resealer == NULL ||
+        routine_init(api->node->env, &r->poll, "key_rotation", poll_state, r) != 0) {
         resealer_free(resealer);
         free(r);
         return error_set(err, WEIR_ENOMEM, "api: out of memory");
     }
     r->api = api;
     r->resealer = resealer;
-    r->work.data = r;
     r->listener = (struct view_listener){.data = r, .event = on_event};
     views_listen(api->node->views, VIEW_PRIVATE, &r->listener);
     follow(r);
-    work_start(&r->work, POLL_US, poll_state);
+    routine_start(&r->poll, POLL_US);
     api->rotation = r;
     return 0;
 }
@@ -212,9 +208,8 @@ static void rotation_stop(struct api *api)
     if (r == NULL) {
         return;
     }
-    fanout_cancel(&r->fanout);
     views_unlisten(&r->listener);
-    work_close(&r->work);
+    routine_close(&r->poll, NULL, NULL);
     resealer_free(r->resealer);
     free(r);
 }
