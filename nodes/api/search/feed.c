@@ -18,6 +18,7 @@
 #include <sys/param.h>
 
 #include "base/backoff.h"
+#include "base/fiber/routine.h"
 #include "base/logging.h"
 #include "base/scheduler.h"
 #include "clients/log/binding.h"
@@ -48,7 +49,8 @@ enum stage { OPENING, JUDGING, WAITING, CHANNELS, ENTRIES, FOLLOWING };
 struct search_feed {
     const struct node *node;
     struct search_sender sender;
-    struct work work, upkeep;
+    struct routine routine; /* a run ends when nothing is left to read */
+    struct work upkeep;
     struct view_listener accounts, private;
     struct directory_reader reader;
     enum stage stage;
@@ -67,7 +69,6 @@ struct search_feed {
     struct search_position heard_from, stored;
 };
 
-static void on_slice(struct work *work);
 static void on_upkeep(struct work *work);
 
 static void position_read(const struct search_feed *f, struct search_position *ret)
@@ -78,6 +79,15 @@ static void position_read(const struct search_feed *f, struct search_position *r
 
 /* --- Starting again --- */
 
+/* There may be something to read. */
+static void wake(struct search_feed *f)
+{
+    if (f->routine.fiber != NULL) {
+        fiber_wake(f->routine.fiber);
+    }
+    routine_start(&f->routine, 0);
+}
+
 static void events_clear(struct search_feed *f)
 {
     for (struct list *it = list_pop(&f->events); it != NULL; it = list_pop(&f->events)) {
@@ -86,11 +96,20 @@ static void events_clear(struct search_feed *f)
     f->n_events = 0;
 }
 
-static void start_again(struct search_feed *f, uint64_t delay_us)
+/* If the run itself calls this, its next wait fails. */
+static void give_up_run(struct search_feed *f)
 {
     events_clear(f);
     f->stage = WAITING;
-    work_start(&f->work, delay_us, on_slice);
+    if (f->routine.fiber != NULL) {
+        fiber_cancel(f->routine.fiber);
+    }
+}
+
+static void start_again(struct search_feed *f, uint64_t delay_us)
+{
+    give_up_run(f);
+    routine_start(&f->routine, delay_us);
 }
 
 static void fail(struct search_feed *f, const char *why)
@@ -134,7 +153,7 @@ static void on_opened(void *data, const struct search_position *stored, const st
     }
     f->stored = *stored;
     f->stage = JUDGING;
-    work_start(&f->work, 0, on_slice);
+    wake(f);
 }
 
 static void walk_begin(struct search_feed *f, uint64_t n_needed)
@@ -239,55 +258,20 @@ static int complete(struct search_feed *f)
     return search_send_mark(&f->sender, SEARCH_COMPLETE);
 }
 
-static int follow(struct search_feed *f)
+static int changes_read(struct search_feed *f)
 {
-    if (search_worker_ready(f->sender.worker)) {
-        f->failures = 0;
-    }
     int rc = entries_read(f);
-    if (rc == 0) {
-        rc = channels_read(f);
+    if (rc != 0) {
+        return rc;
     }
-    return rc == 0 ? save_position(f) : rc;
+    rc = channels_read(f);
+    if (rc != 0) {
+        return rc;
+    }
+    return save_position(f);
 }
 
-/* Each stage but the last leads to another one. */
-static int advance(struct search_feed *f)
-{
-    int rc = 0;
-    switch (f->stage) {
-    case OPENING:
-        return 0;
-    case JUDGING:
-        judge_file(f);
-        break;
-    case WAITING:
-        rc = begin_index(f);
-        break;
-    case CHANNELS:
-        rc = channels_read(f);
-        f->stage = rc == 0 || f->n_walked >= f->n_needed ? ENTRIES : CHANNELS;
-        break;
-    case ENTRIES:
-        rc = entries_read(f);
-        if (rc == 0 && !directory_videos_are_read(f->sender.directory)) {
-            work_start(&f->work, POLL_US, on_slice);
-            return 0;
-        }
-        rc = rc == 0 ? complete(f) : rc;
-        break;
-    case FOLLOWING:
-        return follow(f);
-    }
-    return rc < 0 ? rc : 1;
-}
-
-static int slice(struct search_feed *f)
-{
-    f->left = SLICE_ITEMS;
-    int rc = f->stage >= CHANNELS ? events_read(f) : 0;
-    return rc == 0 ? advance(f) : rc;
-}
+/* --- A run --- */
 
 /* The file of a former home would keep erased texts. */
 static void discard(struct search_feed *f)
@@ -295,32 +279,133 @@ static void discard(struct search_feed *f)
     if (f->has_index && search_send_mark(&f->sender, SEARCH_DISCARD) == 0) {
         f->has_index = false;
     }
-    events_clear(f);
-    f->stage = WAITING;
+    give_up_run(f);
 }
 
-static void on_slice(struct work *work)
+/* Waits at least for the pause or a `wake`, and until a slice may be read. Events come first. */
+static int await_slice(struct search_feed *f, uint64_t pause_us)
 {
-    struct search_feed *f = work->data;
-    bool is_kept = directory_is_kept(f->sender.directory);
-    /* Before its views are ready, a node may not know its homes. */
-    if (!views_ready(f->sender.views) || (is_kept && !directory_is_filled(f->sender.directory))) {
-        work_start(work, POLL_US, on_slice);
-        return;
+    for (;;) {
+        int rc = fiber_sleep(pause_us);
+        if (rc != 0) {
+            return rc;
+        }
+        const bool is_kept = directory_is_kept(f->sender.directory);
+        /* Before its views are ready, a node may not know its homes. */
+        if (!views_ready(f->sender.views) ||
+            (is_kept && !directory_is_filled(f->sender.directory))) {
+            pause_us = POLL_US;
+            continue;
+        }
+        if (!is_kept) {
+            discard(f);
+            return WEIR_ECLOSED;
+        }
+        if (search_worker_changes(f->sender.worker) >= CHANGES_MAX) {
+            pause_us = FULL_US;
+            continue;
+        }
+        f->left = SLICE_ITEMS;
+        rc = f->stage >= CHANNELS ? events_read(f) : 0;
+        if (rc <= 0) {
+            return rc;
+        }
+        pause_us = 0;
     }
-    if (!is_kept) {
-        discard(f);
-        return;
+}
+
+/* Reads those that the index needs before it answers. */
+static int fill_channels(struct search_feed *f)
+{
+    while (f->stage == CHANNELS) {
+        int rc = await_slice(f, 0);
+        if (rc != 0) {
+            return rc;
+        }
+        rc = channels_read(f);
+        if (rc < 0) {
+            return rc;
+        }
+        if (rc == 0 || f->n_walked >= f->n_needed) {
+            f->stage = ENTRIES;
+        }
     }
-    if (search_worker_changes(f->sender.worker) >= CHANGES_MAX) {
-        work_start(work, FULL_US, on_slice);
-        return;
+    return 0;
+}
+
+static int fill_entries(struct search_feed *f)
+{
+    uint64_t pause_us = 0;
+    for (;;) {
+        int rc = await_slice(f, pause_us);
+        if (rc != 0) {
+            return rc;
+        }
+        rc = entries_read(f);
+        if (rc < 0 || (rc == 0 && directory_videos_are_read(f->sender.directory))) {
+            return rc;
+        }
+        pause_us = rc == 0 ? POLL_US : 0;
     }
-    int rc = slice(f);
+}
+
+static int follow(struct search_feed *f)
+{
+    for (;;) {
+        int rc = await_slice(f, 0);
+        if (rc != 0) {
+            return rc;
+        }
+        if (search_worker_ready(f->sender.worker)) {
+            f->failures = 0;
+        }
+        rc = changes_read(f);
+        if (rc <= 0) {
+            return rc;
+        }
+    }
+}
+
+static int resume_or_begin_index(struct search_feed *f)
+{
+    if (f->stage == WAITING) {
+        return begin_index(f);
+    }
+    judge_file(f);
+    return 0;
+}
+
+static int fill_and_follow(struct search_feed *f)
+{
+    int rc = await_slice(f, 0);
+    if (rc != 0 || f->stage == OPENING) {
+        return rc;
+    }
+    rc = resume_or_begin_index(f);
     if (rc < 0) {
+        return rc;
+    }
+    rc = fill_channels(f);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = fill_entries(f);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = complete(f);
+    if (rc < 0) {
+        return rc;
+    }
+    return follow(f);
+}
+
+static void run(void *feed)
+{
+    struct search_feed *f = feed;
+    const int rc = f->stage == FOLLOWING ? follow(f) : fill_and_follow(f);
+    if (rc < 0 && !fiber_is_cancelled()) {
         fail(f, error_name(rc));
-    } else if (rc > 0) {
-        work_start(work, 0, on_slice);
     }
 }
 
@@ -336,7 +421,7 @@ static void on_upkeep(struct work *work)
     if (search_worker_changes(f->sender.worker) < 2 * CHANGES_MAX) {
         (void)search_send_purge(&f->sender, env_wall_ms(f->node->env), interval_ms);
     }
-    work_start(&f->work, 0, on_slice);
+    wake(f);
     work_start(work, (uint64_t)MIN(interval_ms, UPKEEP_MAX_MS) * 1000, on_upkeep);
 }
 
@@ -357,7 +442,7 @@ static void event_add(struct search_feed *f, int kind, const char *name)
     (void)snprintf(e->name, sizeof(e->name), "%s", name);
     list_push_back(&f->events, &e->link);
     if (f->n_events++ == 0 && f->stage == FOLLOWING) {
-        work_start(&f->work, 0, on_slice);
+        wake(f);
     }
 }
 
@@ -435,7 +520,7 @@ static void on_directory_changed(void *data)
 {
     struct search_feed *f = data;
     if (f->stage != WAITING || !f->has_index || !directory_is_kept(f->sender.directory)) {
-        work_start(&f->work, 0, on_slice);
+        wake(f);
     }
 }
 
@@ -456,7 +541,8 @@ static int start_worker(struct search_feed *f, struct error *err)
     };
     const struct search_worker_events events = {
         .data = f, .opened = on_opened, .failed = on_index_failed};
-    if (work_init(f->node->env, &f->work) != 0 || work_init(f->node->env, &f->upkeep) != 0) {
+    if (routine_init(f->node->env, &f->routine, "search_index", run, f) != 0 ||
+        work_init(f->node->env, &f->upkeep) != 0) {
         return error_set(err, WEIR_ENOMEM, "out of memory");
     }
     return search_worker_new(&file, events, &f->sender.worker, err);
@@ -471,14 +557,13 @@ int search_feed_new(const struct node *node, struct search_feed **ret_feed, stru
     f->node = node;
     int rc = start_worker(f, err);
     if (rc != 0) {
-        work_close(&f->work);
+        routine_close(&f->routine, NULL, NULL);
         work_close(&f->upkeep);
         free(f);
         return rc;
     }
     f->sender.views = node->views;
     f->sender.directory = node->live_channels;
-    f->work.data = f;
     f->upkeep.data = f;
     f->has_index = true;
     list_init(&f->events);
@@ -515,7 +600,7 @@ void search_feed_free(struct search_feed *f, void (*cb)(void *data), void *data)
     directory_set_reader(f->sender.directory, NULL);
     views_unlisten(&f->accounts);
     views_unlisten(&f->private);
-    work_close(&f->work);
+    routine_close(&f->routine, NULL, NULL);
     work_close(&f->upkeep);
     events_clear(f);
     search_worker_free(f->sender.worker, cb, data);
