@@ -1,3 +1,12 @@
+/* The states of a feed:
+ *   EMPTY      the first key frame has come          -> CHOOSING
+ *   WAITING    the retry timer fires                 -> CHOOSING
+ *   CHOOSING   all nodes have answered               -> ASSIGNING
+ *   ASSIGNING  the assignment is folded              -> ASSIGNED; fenced: OVER
+ *   ASSIGNED   the tracker has the assignment        -> DIALLING; on this node: RUNNING
+ *   DIALLING   the link is open and fed              -> RUNNING
+ *   RUNNING    the link is lost or silent            -> CHOOSING; END has come: OVER
+ * Any other failure leads to WAITING, or to OVER if no retry can help. feed_free leads to OVER. */
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -9,6 +18,7 @@
 #include "base/env_pair.h"
 #include "base/logging.h"
 #include "base/metrics.h"
+#include "base/state/transitions.h"
 #include "base/text/strbuf.h"
 #include "media/intake/dates.h"
 #include "media/package/rendition.h"
@@ -41,6 +51,23 @@ METRIC_STATIC(counter, assignments_total, "weir_ingest_assignments_total",
 #define PAUSE_DOUBLINGS   4
 
 static void on_link_read(struct env_stream *link, const uint8_t *data, size_t n, int status);
+
+static const struct state_row feed_states[] = {
+    [FEED_EMPTY] = {"empty", STATE(FEED_CHOOSING) | STATE(FEED_OVER)},
+    [FEED_WAITING] = {"waiting", STATE(FEED_CHOOSING) | STATE(FEED_OVER)},
+    [FEED_CHOOSING] = {"choosing", STATE(FEED_ASSIGNING) | STATE(FEED_WAITING) | STATE(FEED_OVER)},
+    [FEED_ASSIGNING] = {"assigning", STATE(FEED_ASSIGNED) | STATE(FEED_WAITING) | STATE(FEED_OVER)},
+    [FEED_ASSIGNED] = {"assigned", STATE(FEED_DIALLING) | STATE(FEED_RUNNING) |
+                                       STATE(FEED_WAITING) | STATE(FEED_OVER)},
+    [FEED_DIALLING] = {"dialling", STATE(FEED_RUNNING) | STATE(FEED_WAITING) | STATE(FEED_OVER)},
+    [FEED_RUNNING] = {"running", STATE(FEED_CHOOSING) | STATE(FEED_WAITING) | STATE(FEED_OVER)},
+    [FEED_OVER] = {"over", STATE(FEED_OVER)},
+};
+
+void feed_enter(struct feed *f, enum feed_state state)
+{
+    STATE_CHANGE(feed_states, f->state, state);
+}
 
 /* --- Start and stop --- */
 
@@ -92,7 +119,7 @@ void feed_free(struct feed *f)
         return;
     }
     detach(f);
-    f->state = FEED_OVER;
+    feed_enter(f, FEED_OVER);
     backlog_close(&f->backlog);
     bytes_close(&f->in);
     env_timer_close(&f->timer);
@@ -105,7 +132,7 @@ void feed_free(struct feed *f)
 static void feed_end(struct feed *f, int status, const char *text)
 {
     detach(f);
-    f->state = FEED_OVER;
+    feed_enter(f, FEED_OVER);
     f->events.failed(f->events.data, status, text);
 }
 
@@ -118,7 +145,7 @@ static void on_retry(struct env_timer *timer)
 static void retry_after(struct feed *f, uint64_t pause_us)
 {
     detach(f);
-    f->state = FEED_WAITING;
+    feed_enter(f, FEED_WAITING);
     env_timer_start(&f->timer, pause_us, on_retry);
 }
 
@@ -367,7 +394,7 @@ static void on_assigned(struct view_submit *submit, int status, enum verdict ver
         feed_retry(f);
     } else {
         f->worker_epoch = submit->offset;
-        f->state = FEED_ASSIGNED;
+        feed_enter(f, FEED_ASSIGNED);
         tracker_require(f->options.tracker, submit->offset);
         feed_on_state(f);
     }
@@ -398,7 +425,7 @@ void feed_assign(struct feed *f)
     assert(!f->submitting);
     assign.session_epoch = f->options.session_epoch;
     assign.node = f->chosen.name;
-    f->state = FEED_ASSIGNING;
+    feed_enter(f, FEED_ASSIGNING);
     f->submit.data = f;
     /* The client does not retry it: a second copy would fence the first one's worker. */
     int rc = journal_submit(f->node, f->options.channel, &assign.base, SETTLE_MS, &f->submit,
@@ -466,7 +493,7 @@ static void on_dialled(void *data, int status, struct env_stream *stream, const 
         return;
     }
     f->link = f->sender.link = stream;
-    f->state = FEED_RUNNING;
+    feed_enter(f, FEED_RUNNING);
     env_stream_set_data(stream, f);
     if (follow_plan(f, own_channel(f))) {
         return; /* the input has changed while dialling, and no further picture may come */
@@ -549,7 +576,7 @@ static void dial(struct feed *f)
     }
     struct http_call_options options =
         node_request(f->node, &f->chosen, path, DIAL_TIMEOUT_MS, 1024);
-    f->state = FEED_DIALLING;
+    feed_enter(f, FEED_DIALLING);
     if (http_dial_upgrade(f->node->http_client, &options, "weir-flv", on_dialled, f, &f->dial,
                           NULL) < 0) {
         feed_retry(f);
@@ -607,7 +634,7 @@ static bool on_frame(struct feed *f, const struct wire_frame *frame)
             return true;
         }
         detach(f);
-        f->state = FEED_OVER;
+        feed_enter(f, FEED_OVER);
         f->events.finished(f->events.data);
         return false;
     default:

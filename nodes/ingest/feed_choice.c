@@ -80,7 +80,7 @@ void feed_choose(struct feed *f)
     Weir__WorkerLoadRequest request = WEIR__WORKER_LOAD_REQUEST__INIT;
     request.channel = f->options.channel;
     env_timer_stop(&f->timer);
-    f->state = FEED_CHOOSING;
+    feed_enter(f, FEED_CHOOSING);
     candidates_find(f->node, f->options.channel, f->n_failures, &f->candidates);
     for (unsigned i = 0; i < f->candidates.n; i++) {
         struct load_query *q = &f->queries[i];

@@ -8,15 +8,7 @@
 #include "nodes/ingest/sender.h"
 #include "nodes/ingest/tracking/candidates.h"
 
-/* States:
- *   EMPTY      the first key frame has come          -> CHOOSING
- *   WAITING    the retry timer fires                 -> CHOOSING
- *   CHOOSING   all nodes have answered               -> ASSIGNING
- *   ASSIGNING  the assignment is folded              -> ASSIGNED; fenced: OVER
- *   ASSIGNED   the tracker has the assignment        -> DIALLING
- *   DIALLING   the link is open and fed              -> RUNNING
- *   RUNNING    the link is lost or silent            -> CHOOSING; END has come: OVER
- * Any other failure leads to WAITING. */
+/* feed.c has the changes between them. */
 enum feed_state {
     FEED_EMPTY,
     FEED_WAITING,
@@ -74,6 +66,7 @@ struct feed {
     struct bytes in;
 };
 
+void feed_enter(struct feed *f, enum feed_state state);
 /* These enter CHOOSING, ASSIGNING and WAITING. */
 void feed_choose(struct feed *f);
 void feed_assign(struct feed *f);

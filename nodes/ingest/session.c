@@ -78,12 +78,6 @@ void session_end(struct session *s)
     session_kill(s);
 }
 
-void session_enter(struct session *s, enum session_state state)
-{
-    s->state = state;
-    s->ticks = 0;
-}
-
 /* --- To the encoder --- */
 
 /* Only for a key that is still valid: strangers must not write to a channel, and nothing may be

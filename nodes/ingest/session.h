@@ -5,7 +5,7 @@
  * A session ends when another primary (rank.h) takes the channel, when its node is cut off
  * (reach.h), or when only another node can publish (progress/failover.h). The encoder gets the
  * reason and is disconnected, so that it dials another node. Slow or full disks end no session.
- * States: see the table in session_priv.h. Loop thread. */
+ * States: see the table in session_state.c. Loop thread. */
 #ifndef NODES_INGEST_SESSION_H
 #define NODES_INGEST_SESSION_H
 

@@ -24,29 +24,7 @@
 #define STALL_TICKS  (5 * TICKS_PER_S / 2) /* a backup, or the placeholder */
 #define SECOND_TICKS (5 * TICKS_PER_S)     /* a primary that waits, and would not give it back */
 
-/* States:
- *   GREETING   `publish` comes                        -> CHECKING
- *   CHECKING   the key is good                        -> CLAIMING, it is not: LINGERING
- *              it is good, and the channel is live    -> PROBING
- *              it is good, and of a lower rank        -> STANDBY
- *   PROBING    the channel's encoder is gone          -> CLAIMING, it sends: STANDBY
- *   STANDBY    it may take the channel (standby.h)    -> CLAIMING
- *              only another node can publish          -> LINGERING, unless a backup does
- *   CLAIMING   the claim is folded                    -> LIVE, it can't be: LINGERING
- *              another claim was faster               -> PROBING or STANDBY, as before
- *   LIVE       the encoder ends, or its line does     -> FINISHING
- *              another primary claims                 -> LINGERING
- *              only another node can publish          -> LINGERING
- *              it stalls, and a placeholder waits     -> STANDBY, once its frames are committed
- *              a track stops, and a backup waits      -> the same
- *              any other claim                        -> STANDBY
- *              its line ends, and a claim would wait  -> PARKED
- *              it ends, and the log is slow           -> PARKED, for a few seconds
- *   PARKED     the encoder connects again             -> LIVE
- *              claims work again, or that time ends   -> FINISHING
- *   FINISHING  all parts are committed                -> ENDING when it ended properly, else gone
- *   ENDING     the end is folded                      -> gone
- *   LINGERING  a moment has passed                    -> gone */
+/* session_state.c has the changes between them. Their order matters. */
 enum session_state {
     SESSION_GREETING,
     SESSION_CHECKING,

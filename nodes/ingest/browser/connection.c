@@ -1,3 +1,9 @@
+/* States:
+ *   GREETING   `hello` comes                           -> CHECKING
+ *   CHECKING   the read barriers end, with the right   -> CLAIMING; a session owns it from here on
+ *   CLAIMING   the session has the channel             -> LIVE
+ *   LIVE       `end` comes, or the right ends          -> ENDING
+ * A refusal closes the socket in any state. The next tick then ends the connection. */
 #include "nodes/ingest/browser/connection.h"
 
 #include <assert.h>
@@ -6,6 +12,7 @@
 #include <string.h>
 
 #include "base/list.h"
+#include "base/state/transitions.h"
 #include "base/text/strbuf.h"
 #include "nodes/ingest/browser/messages.h"
 #include "nodes/ingest/browser/refusals.h"
@@ -19,13 +26,15 @@
 #define PEER_MAX     64
 #define CLOSE_NORMAL 1000
 
-/* States:
- *   GREETING   `hello` comes                           -> CHECKING
- *   CHECKING   the read barriers end, with the right   -> CLAIMING; a session owns it from here on
- *   CLAIMING   the session has the channel             -> LIVE
- *   LIVE       `end` comes, or the right ends          -> ENDING
- * A refusal closes the socket in any state. The next tick then ends the connection. */
 enum state { GREETING, CHECKING, CLAIMING, LIVE, ENDING };
+
+static const struct state_row browser_states[] = {
+    [GREETING] = {"greeting", STATE(CHECKING)},
+    [CHECKING] = {"checking", STATE(CLAIMING)},
+    [CLAIMING] = {"claiming", STATE(LIVE)},
+    [LIVE] = {"live", STATE(ENDING)},
+    [ENDING] = {"ending", 0},
+};
 
 struct browser_connection {
     struct publisher base;
@@ -102,7 +111,7 @@ static int accept_page(struct publisher *base, struct error *err)
     if (!progress.is_live) {
         refuse(c, "busy", "Another encoder is live on this channel.");
     } else if (report(c, &progress)) {
-        c->state = LIVE;
+        STATE_CHANGE(browser_states, c->state, LIVE);
     } else {
         hang_up(base);
     }
@@ -181,7 +190,7 @@ static void admit(struct browser_connection *c)
         refuse(c, refusal.code, refusal.text);
         return;
     }
-    c->state = CLAIMING;
+    STATE_CHANGE(browser_states, c->state, CLAIMING);
     if (c->owner->seat(c->owner->data, &c->base) == 0) {
         session_publish_trusted(c->base.session, c->channel, RANK_PRIMARY);
         session_handled(c->base.session, NULL);
@@ -238,7 +247,7 @@ static void on_hello(struct browser_connection *c, const struct browser_message 
         refuse(c, "unauthorized", "Log in on this site's page, or send a token.");
         return;
     }
-    c->state = CHECKING;
+    STATE_CHANGE(browser_states, c->state, CHECKING);
     catch_up(c, user);
     catch_up(c, c->channel);
 }
@@ -247,7 +256,7 @@ static void on_hello(struct browser_connection *c, const struct browser_message 
 
 static void end_broadcast(struct browser_connection *c)
 {
-    c->state = ENDING;
+    STATE_CHANGE(browser_states, c->state, ENDING);
     session_unpublish(c->base.session);
     session_handled(c->base.session, NULL);
 }

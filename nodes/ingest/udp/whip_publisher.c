@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "base/logging.h"
+#include "base/state/transitions.h"
 #include "base/text/strbuf.h"
 #include "media/input/whip/sdp.h"
 #include "media/input/whip/ufrags.h"
@@ -28,9 +29,18 @@ METRIC_STATIC(counter, restarts_total, "weir_whip_restarts_total", "Restarts of 
 #define RIGHT_US   2000000 /* between checks of a log-in */
 #define OFFERS_MAX 8 /* of one channel at a time: they take places before the session counts them */
 
+enum offer_state { GATHERING, OFFERED, ADMITTING, REPLIED };
+
+static const struct state_row offer_states[] = {
+    [GATHERING] = {"gathering", STATE(OFFERED) | STATE(REPLIED)},
+    [OFFERED] = {"offered", STATE(ADMITTING) | STATE(REPLIED)},
+    [ADMITTING] = {"admitting", STATE(REPLIED)},
+    [REPLIED] = {"replied", 0},
+};
+
 struct whip_publisher {
     struct udp_caller caller;
-    enum { GATHERING, OFFERED, ADMITTING, REPLIED } state;
+    enum offer_state state;
     struct incoming *call; /* these two end with the reply */
     const Weir__WhipOfferRequest *request;
     struct gathering *gathering;
@@ -65,7 +75,7 @@ static void reply(struct whip_publisher *p, uint32_t status, const char *text)
     if (p->state == REPLIED) {
         return;
     }
-    p->state = REPLIED;
+    STATE_CHANGE(offer_states, p->state, REPLIED);
     gathering_cancel(p->gathering);
     m.status = status;
     m.text = message_text(text);
@@ -165,7 +175,7 @@ static void on_message(struct udp_input *in, struct udp_caller *caller,
         return;
     }
     enum rank rank = p->request->backup ? RANK_BACKUP : rank_asked("", p->request->token);
-    p->state = ADMITTING;
+    STATE_CHANGE(offer_states, p->state, ADMITTING);
     if (stream_key_find("", p->request->token, key)) {
         session_publish(caller->base.session, key, true, rank);
     } else {
@@ -206,7 +216,7 @@ static void on_gathered(void *data, const struct candidates *chosen, const struc
     if (bytes_error(&offer) != 0) {
         session_line_down(p->caller.base.session, "out of memory");
     } else {
-        p->state = OFFERED;
+        STATE_CHANGE(offer_states, p->state, OFFERED);
         child_send_message(&in->child,
                            &(struct input_message){INPUT_WIRE_OFFER, p->caller.id,
                                                    chosen->at[0].port, offer.data, offer.len});
