@@ -1,8 +1,14 @@
+/* The states of a mirror:
+ *   CONNECTING  a hop has sent what it has missed      -> LIVE
+ *   LIVE        it loses its hop, or moves to another  -> CONNECTING
+ *   both        the hop knows no such room             -> NOT_FOUND, and it is freed
+ *               it ends for any other reason           -> ENDED, and it is freed */
 #include "nodes/chat/feed/mirror.h"
 
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/state/transitions.h"
 #include "base/system/memory.h"
 #include "nodes/chat/audience.h"
 #include "nodes/chat/feed/server.h"
@@ -35,6 +41,15 @@ METRIC_STATIC(counter, questions_sent, "weir_relay_chat_questions_total",
 #define RESERVED_QUESTIONS 2   /* for the newest page and the state, which every crowd needs */
 #define TIME_MS_MAX        (INT64_MAX / 2000) /* sampling counts in microseconds */
 #define CLOSE_TRY_AGAIN    1013
+
+static const struct state_row mirror_states[] = {
+    [MIRROR_CONNECTING] = {"connecting",
+                           STATE(MIRROR_LIVE) | STATE(MIRROR_NOT_FOUND) | STATE(MIRROR_ENDED)},
+    [MIRROR_LIVE] = {"live",
+                     STATE(MIRROR_CONNECTING) | STATE(MIRROR_NOT_FOUND) | STATE(MIRROR_ENDED)},
+    [MIRROR_NOT_FOUND] = {"not found", 0},
+    [MIRROR_ENDED] = {"ended", 0},
+};
 
 struct mirrors {
     struct chat *chat;
@@ -80,7 +95,7 @@ static void unlink_mirror(struct mirror *m)
         feed_send(m->parent->feed.stream, &frame);
     }
     if (m->state == MIRROR_LIVE) {
-        m->state = MIRROR_CONNECTING;
+        STATE_CHANGE(mirror_states, m->state, MIRROR_CONNECTING);
         m->broken_ns = now_ns(m);
     }
     m->parent = NULL;
@@ -239,7 +254,7 @@ struct mirror *mirror_get(struct chat *chat, const char *name)
 
 static void mirror_end(struct mirror *m, enum mirror_state state)
 {
-    m->state = state;
+    STATE_CHANGE(mirror_states, m->state, state);
     unlink_mirror(m);
     source_wake(&m->waits);
     kept_clear(&m->kept);
@@ -428,7 +443,7 @@ static int on_ready(struct mirror *m, const struct feed_frame *frame)
     if (!m->has_position) { /* closing connections may keep the rooms of an earlier mirror */
         rooms_restart(m->mirrors->chat, m->name, frame->offset);
     }
-    m->state = MIRROR_LIVE;
+    STATE_CHANGE(mirror_states, m->state, MIRROR_LIVE);
     m->has_position = true;
     m->has_no_home = m->was_told_no_home = false;
     m->failures = 0;

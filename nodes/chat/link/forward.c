@@ -1,7 +1,14 @@
+/* What the link's node knows of a viewer:
+ *   UNKNOWN    there is a link                  -> OPEN
+ *   OPEN       the viewer has a log-in          -> RESTORING; it has none: READY
+ *   RESTORING  the node accepts that log-in     -> READY; it does not: OPEN
+ *   READY      another request is sent          -> READY
+ * The loss of the link, and the viewer's end, lead from each state to UNKNOWN. */
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/state/transitions.h"
 #include "base/system/map_key.h"
 #include "nodes/chat/link/forward_priv.h"
 #include "nodes/chat/link/remote.h"
@@ -16,6 +23,15 @@
 
 METRIC_STATIC(gauge, viewers_open, "weir_relay_chat_logins",
               "Chat connections that use the command link.");
+
+static const struct state_row forward_states[] = {
+    [FORWARD_UNKNOWN] = {"unknown", STATE(FORWARD_OPEN) | STATE(FORWARD_UNKNOWN)},
+    [FORWARD_OPEN] = {"open",
+                      STATE(FORWARD_RESTORING) | STATE(FORWARD_READY) | STATE(FORWARD_UNKNOWN)},
+    [FORWARD_RESTORING] = {"restoring",
+                           STATE(FORWARD_READY) | STATE(FORWARD_OPEN) | STATE(FORWARD_UNKNOWN)},
+    [FORWARD_READY] = {"ready", STATE(FORWARD_READY) | STATE(FORWARD_UNKNOWN)},
+};
 
 static bool is_on_node(const struct forward *f)
 {
@@ -146,7 +162,7 @@ static void set_state(struct forward *f, enum forward_state state)
     if (state == FORWARD_RESTORING) {
         fw->n_restoring++;
     }
-    f->state = state;
+    STATE_CHANGE(forward_states, f->state, state);
     list_remove(&f->turn);
 }
 
