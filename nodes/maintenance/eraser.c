@@ -4,8 +4,9 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "base/scheduler.h"
+#include "base/fiber/routine.h"
 #include "base/system/period.h"
+#include "nodes/runtime/await.h"
 #include "nodes/site/site_limits.h"
 #include "proto/chat.pb-c.h"
 #include "proto/messages.h"
@@ -28,131 +29,147 @@
 #define RANK_MS          2000
 #define FIRST_MS         60000 /* from the start to the first round */
 #define ROUND_MS         3600000
-#define RESTS            20      /* times as long as the last round's slices */
+#define RESTS            20      /* times as long as the last round has worked */
 #define SWEEP_TASK       1       /* the ids of other erasures of a channel are times */
 #define REPLAY_AGE_MS    3600000 /* newer chat stays, even without a broadcast */
 #define DAY_MS           INT64_C(86400000)
 #define EXPIRY_BYTES_MAX ((size_t)AGE_ENTRIES_MAX * 2 * FOLD_KEY_MAX)
 
-enum phase { PHASE_REST, PHASE_USERS, PHASE_CHANNELS, PHASE_REPLAYS, PHASE_AGES };
-enum progress { PROGRESS_WAITS, PROGRESS_MORE, PROGRESS_IDLE };
-
-/* It may outlive the eraser. */
-struct request {
-    struct eraser *eraser;
-    struct view_submit submit;
-    struct view_catch_up catch_up;
-    struct erasure_step step;
-};
-
 struct eraser {
     struct node *node;
-    struct work work;
-    struct request *request; /* NULL: none in flight */
+    struct routine routine;
     int64_t age_ms;
-    /* The round */
-    enum phase phase;
-    uint64_t rest_began_ns, busy_ns;
+    /* Of the last round */
     bool had_round;
-    bool was_indexed;        /* at the start of the last round */
-    struct user_place place; /* the present user, or room */
-    bool has_subject;
-    bool is_confirmed;     /* this node has caught up since it came to that subject */
-    struct chat_span span; /* of the room, confirmed as unused; empty: none */
-    struct age_walk ages;
+    bool was_indexed; /* at its start */
+    uint64_t rest_began_ns;
+    uint64_t busy_ns, busy_since_ns;
 };
 
-static void on_work(struct work *work);
+/* --- Expiry of deleted text --- */
 
-/* --- Requests --- */
-
-static struct request *request_new(struct eraser *e)
+static uint64_t until_next_poll_us(const struct eraser *e)
 {
-    e->request = calloc(1, sizeof(*e->request));
-    if (e->request != NULL) {
-        e->request->eraser = e;
-        e->request->submit.data = e->request->catch_up.data = e->request;
+    return period_left_us(env_now_ns(e->node->env), POLL_US);
+}
+
+static uint64_t pause_us(bool has_succeeded)
+{
+    return has_succeeded ? PAUSE_US : POLL_US;
+}
+
+static bool submit(const struct eraser *e, enum view_topic topic, const char *name,
+                   const ProtobufCMessage *body)
+{
+    enum verdict verdict = VERDICT_OK;
+    return await_submit(e->node->views, topic, name, body, &verdict) == 0 && verdict == VERDICT_OK;
+}
+
+static bool is_expiry_due(const struct eraser *e, uint32_t partition)
+{
+    const uint32_t rank = node_rank_in(e->node, VIEW_CHAT, partition, 0);
+    if (rank == NODE_RANK_NEVER) {
+        return false;
     }
-    return e->request;
+    const int64_t now_ms = env_wall_ms(e->node->env) - (int64_t)rank * RANK_MS;
+    int64_t due_ms = 0;
+    /* One record then has the deletions of a whole second. */
+    return chat_expiry_due(e->node->views, partition, e->age_ms, &due_ms) == 0 &&
+           due_ms + 1000 <= now_ms;
 }
 
-/* After a failure, the subject is left to the next round. */
-static void request_end(struct eraser *e, struct request *r, bool succeeded)
+static bool find_due_expiry(const struct eraser *e, uint32_t *ret_partition)
 {
-    free(r);
-    if (e != NULL) {
-        e->request = NULL;
-        e->has_subject = e->has_subject && succeeded;
-        work_start(&e->work, succeeded ? PAUSE_US : POLL_US, on_work);
-    }
-}
-
-static void on_submitted(struct view_submit *submit, int status, enum verdict verdict)
-{
-    struct request *r = submit->data;
-    request_end(r->eraser, r, status == 0 && verdict == VERDICT_OK);
-}
-
-static enum progress submit(struct eraser *e, enum view_topic topic, const char *name,
-                            const ProtobufCMessage *body)
-{
-    struct request *r = request_new(e);
-    if (r == NULL ||
-        views_submit_message(e->node->views, topic, name, body, &r->submit, on_submitted) != 0) {
-        request_end(e, r, false);
-    }
-    return PROGRESS_WAITS;
-}
-
-static void on_caught_up(struct view_catch_up *catch_up, int status)
-{
-    struct request *r = catch_up->data;
-    if (r->eraser != NULL) {
-        r->eraser->is_confirmed = status == 0;
-    }
-    request_end(r->eraser, r, status == 0);
-}
-
-/* A view that lags may lack a recording. */
-static enum progress confirm(struct eraser *e)
-{
-    struct request *r = request_new(e);
-    if (r == NULL || views_catch_up(e->node->views, VIEW_LIFECYCLE, e->place.user, &r->catch_up,
-                                    on_caught_up) != 0) {
-        request_end(e, r, false);
-    }
-    return PROGRESS_WAITS;
-}
-
-/* --- Expiry --- */
-
-static enum progress expire(struct eraser *e)
-{
-    struct views *views = e->node->views;
-    for (uint32_t i = 0; i < views_partitions(views, VIEW_CHAT); i++) {
-        uint32_t rank = node_rank_in(e->node, VIEW_CHAT, i, 0);
-        if (rank == NODE_RANK_NEVER) {
-            continue;
+    for (uint32_t i = 0; i < views_partitions(e->node->views, VIEW_CHAT); i++) {
+        if (is_expiry_due(e, i)) {
+            *ret_partition = i;
+            return true;
         }
-        int64_t now_ms = env_wall_ms(e->node->env) - (int64_t)rank * RANK_MS;
-        Weir__ChatExpire m = WEIR__CHAT_EXPIRE__INIT;
-        char room[NAME_LEN_MAX + 1];
-        int64_t due_ms = 0;
-        unsigned n = 0;
-        /* One record then has the deletions of a whole second. */
-        if (chat_expiry_due(views, i, e->age_ms, &due_ms) != 0 || due_ms + 1000 > now_ms) {
-            continue;
-        }
-        do {
-            (void)snprintf(room, sizeof(room), "expiry_%u", n++);
-        } while (chat_partition(views, room) != i);
-        m.age_ms = e->age_ms;
-        return submit(e, VIEW_CHAT, room, &m.base);
     }
-    return PROGRESS_IDLE;
+    return false;
 }
 
-/* --- The round --- */
+static bool expire(const struct eraser *e, uint32_t partition)
+{
+    Weir__ChatExpire m = WEIR__CHAT_EXPIRE__INIT;
+    char room[NAME_LEN_MAX + 1];
+    unsigned n = 0;
+    do {
+        (void)snprintf(room, sizeof(room), "expiry_%u", n++);
+    } while (chat_partition(e->node->views, room) != partition);
+    m.age_ms = e->age_ms;
+    return submit(e, VIEW_CHAT, room, &m.base);
+}
+
+static void update_retention(struct eraser *e)
+{
+    const uint32_t short_ms = site_limits(e->node).chat_retain_ms;
+    e->age_ms = short_ms != 0 ? short_ms : CHAT_DELETED_MS;
+    views_set_retention(e->node->views, e->age_ms);
+}
+
+/* 0: the views are ready, and no expiry is due. */
+static int expire_all(struct eraser *e)
+{
+    for (;;) {
+        uint64_t us = until_next_poll_us(e);
+        if (views_ready(e->node->views)) {
+            uint32_t partition = 0;
+            update_retention(e);
+            if (!find_due_expiry(e, &partition)) {
+                return 0;
+            }
+            us = pause_us(expire(e, partition));
+        }
+        const int rc = fiber_sleep(us);
+        if (rc != 0) {
+            return rc;
+        }
+    }
+}
+
+/* --- Waits of the round --- */
+
+/* Before each wait. */
+static void count_busy_time(struct eraser *e)
+{
+    e->busy_ns += env_now_ns(e->node->env) - e->busy_since_ns;
+}
+
+/* A round can be long, so expiries are written in its pauses. */
+static int pause_round(struct eraser *e, uint64_t us)
+{
+    int rc = fiber_sleep(us);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = expire_all(e);
+    e->busy_since_ns = env_now_ns(e->node->env);
+    return rc;
+}
+
+static int pace_round(struct eraser *e)
+{
+    if (fiber_has_time()) {
+        return fiber_pace();
+    }
+    count_busy_time(e);
+    return pause_round(e, 0);
+}
+
+/* An operation of the views. It can't be interrupted. */
+struct request {
+    const struct eraser *eraser;
+    struct fiber *fiber;
+    bool has_succeeded;
+};
+
+static void end_request(void *data, int status)
+{
+    struct request *r = data;
+    r->has_succeeded = status == 0;
+    fiber_end_operation(r->fiber);
+}
 
 static bool serves(void *data, enum view_topic topic, uint32_t partition)
 {
@@ -160,17 +177,7 @@ static bool serves(void *data, enum view_topic topic, uint32_t partition)
     return node_serves(e->node, topic, partition);
 }
 
-static bool is_served(void *data, enum view_topic topic, uint32_t partition)
-{
-    const struct request *r = data;
-    return serves(r->eraser, topic, partition);
-}
-
-static void on_erased(void *data, int status)
-{
-    struct request *r = data;
-    request_end(r->eraser, r, status == 0);
-}
+/* --- Deleted users and closed channels. After a failure, one is left to the next round --- */
 
 static int stop_at_first(void *data, const struct stored_key *kv)
 {
@@ -193,151 +200,239 @@ static bool has_leftovers(struct views *views, const char *channel)
 }
 
 /* The role `api` runs the task, and checks again that the channel is closed. */
-static enum progress request_sweep(struct eraser *e)
+static int request_sweep(struct eraser *e, const char *channel)
 {
     Weir__TaskStep m = WEIR__TASK_STEP__INIT;
-    const char *channel = e->place.user;
     if (!node_serves_channel(e->node, channel) || !has_leftovers(e->node->views, channel)) {
-        return PROGRESS_MORE;
+        return 0;
     }
     m.broadcast_id = SWEEP_TASK;
     m.kind = TASK_ERASE_CHANNEL;
     m.step = TASK_REQUEST;
-    return submit(e, VIEW_LIFECYCLE, channel, &m.base);
+    count_busy_time(e);
+    return pause_round(e, pause_us(submit(e, VIEW_LIFECYCLE, channel, &m.base)));
 }
+
+static bool is_served(void *data, enum view_topic topic, uint32_t partition)
+{
+    const struct request *r = data;
+    return node_serves(r->eraser->node, topic, partition);
+}
+
+enum erased { ERASED_NOTHING, ERASED_SOME, ERASING_FAILED };
 
 /* Accounts that were deleted before 0.3 keep their messages. */
-static enum progress visit_owner(struct eraser *e)
+static enum erased erase_some(struct eraser *e, enum owner_kind kind, const char *name)
 {
     struct views *views = e->node->views;
-    bool is_user = e->phase == PHASE_USERS;
-    struct request *r = request_new(e);
-    if (r != NULL) {
-        r->step = (struct erasure_step){
-            .views = views,
-            .kind = is_user ? OWNER_USER : OWNER_CHANNEL,
-            .with_messages = is_user && accounts_hides_author(views, e->place.user, 0),
-            .data = r,
-            .covers = is_served,
-            .done = on_erased};
-        text_copy(r->step.name, sizeof(r->step.name), e->place.user);
-        if (erasure_step_start(&r->step) == 0) {
-            return PROGRESS_WAITS;
-        }
+    struct request r = {.eraser = e, .fiber = fiber_current()};
+    const bool with_messages = kind == OWNER_USER && accounts_hides_author(views, name, 0);
+    struct erasure_step step = {.views = views,
+                                .kind = kind,
+                                .with_messages = with_messages,
+                                .data = &r,
+                                .covers = is_served,
+                                .done = end_request};
+    text_copy(step.name, sizeof(step.name), name);
+    if (fiber_begin_operation(r.fiber) != 0) {
+        return ERASING_FAILED;
     }
-    free(r);
-    e->request = NULL;
-    e->has_subject = false;
-    return is_user ? PROGRESS_MORE : request_sweep(e);
+    if (erasure_step_start(&step) != 0) {
+        fiber_end_operation(r.fiber);
+        return ERASED_NOTHING;
+    }
+    count_busy_time(e);
+    fiber_await("record");
+    return r.has_succeeded ? ERASED_SOME : ERASING_FAILED;
 }
 
-static enum progress visit_room(struct eraser *e)
+static int visit_owner(struct eraser *e, enum owner_kind kind, const char *name)
+{
+    for (;;) {
+        const enum erased erased = erase_some(e, kind, name);
+        if (erased == ERASED_NOTHING) {
+            return kind == OWNER_CHANNEL ? request_sweep(e, name) : 0;
+        }
+        const int rc = pause_round(e, pause_us(erased == ERASED_SOME));
+        if (rc != 0 || erased == ERASING_FAILED) {
+            return rc;
+        }
+    }
+}
+
+static int visit_users(struct eraser *e)
 {
     struct views *views = e->node->views;
+    struct user_place place = {0};
+    while (accounts_next_deleted(views, &place) == 0) {
+        const bool is_closed = accounts_user_state(views, place.user) == ACCOUNT_CLOSED;
+        int rc = is_closed ? visit_owner(e, OWNER_USER, place.user) : 0;
+        if (rc != 0) {
+            return rc;
+        }
+        rc = pace_round(e);
+        if (rc != 0) {
+            return rc;
+        }
+    }
+    return 0;
+}
+
+struct found_channel {
+    char name[NAME_LEN_MAX + 1];
+    bool is_closed;
+};
+
+static int take_channel(void *data, const struct account_channel *channel)
+{
+    struct found_channel *found = data;
+    text_copy(found->name, sizeof(found->name), channel->name);
+    found->is_closed = channel->closed;
+    return 1;
+}
+
+static int visit_channels(struct eraser *e)
+{
+    struct found_channel last = {0}, next = {0};
+    while (accounts_channels_after(e->node->views, last.name, take_channel, &next) > 0) {
+        int rc = next.is_closed ? visit_owner(e, OWNER_CHANNEL, next.name) : 0;
+        if (rc != 0) {
+            return rc;
+        }
+        rc = pace_round(e);
+        if (rc != 0) {
+            return rc;
+        }
+        last = next;
+    }
+    return 0;
+}
+
+/* --- Replays. After a failure, a room is left to the next round --- */
+
+/* A view that lags may lack a recording. */
+static bool catch_up(struct eraser *e, const char *room)
+{
+    struct views *views = e->node->views;
+    count_busy_time(e);
+    return await_catch_up(views, VIEW_LIFECYCLE, views_partition(views, VIEW_LIFECYCLE, room)) == 0;
+}
+
+static bool drop_replay(struct eraser *e, const char *room, struct chat_span span)
+{
     Weir__ChatDropReplay m = WEIR__CHAT_DROP_REPLAY__INIT;
-    const char *room = e->place.user;
-    struct chat_span span = e->span;
-    if (!node_serves_channel(e->node, room)) { /* its recordings are unknown here */
-        e->has_subject = false;
-        return PROGRESS_MORE;
-    }
-    if (span.to_ms == 0 || chat_replay_within(views, room, &span) != 0) {
-        if (chat_replay_unused(views, room, env_wall_ms(e->node->env) - REPLAY_AGE_MS, &span) !=
-            0) {
-            e->has_subject = false;
-            return PROGRESS_MORE;
-        }
-        if (!e->is_confirmed) {
-            return confirm(e);
-        }
-        e->is_confirmed = false; /* the next span needs it again */
-    }
-    e->span = span;
     m.from_ms = span.from_ms;
     m.to_ms = span.to_ms;
+    count_busy_time(e);
     return submit(e, VIEW_CHAT, room, &m.base);
 }
 
-static void enter(struct eraser *e, enum phase phase)
+static int visit_room(struct eraser *e, const char *room)
 {
-    e->phase = phase;
-    e->place = (struct user_place){0};
-    e->rest_began_ns = env_now_ns(e->node->env);
+    struct views *views = e->node->views;
+    struct chat_span unused = {0};               /* confirmed after a catch-up; empty: none */
+    bool has_caught_up = false;                  /* each span needs that again */
+    while (node_serves_channel(e->node, room)) { /* or its recordings are unknown here */
+        const int64_t before_ms = env_wall_ms(e->node->env) - REPLAY_AGE_MS;
+        struct chat_span span = unused;
+        const bool has_rest = span.to_ms != 0 && chat_replay_within(views, room, &span) == 0;
+        if (!has_rest && chat_replay_unused(views, room, before_ms, &span) != 0) {
+            return 0;
+        }
+        bool has_succeeded = false;
+        if (has_rest || has_caught_up) {
+            has_caught_up = has_caught_up && has_rest;
+            unused = span;
+            has_succeeded = drop_replay(e, room, span);
+        } else {
+            has_succeeded = has_caught_up = catch_up(e, room);
+        }
+        const int rc = pause_round(e, pause_us(has_succeeded));
+        if (rc != 0 || !has_succeeded) {
+            return rc;
+        }
+    }
+    return 0;
 }
 
-static void enter_ages(struct eraser *e)
+static int visit_rooms(struct eraser *e)
 {
-    enter(e, PHASE_AGES);
-    e->ages = (struct age_walk){
+    struct views *views = e->node->views;
+    for (uint32_t i = 0; i < views_partitions(views, VIEW_CHAT); i++) {
+        char room[NAME_LEN_MAX + 1] = "";
+        while (node_serves(e->node, VIEW_CHAT, i) && chat_replay_next_room(views, i, room) == 0) {
+            int rc = visit_room(e, room);
+            if (rc != 0) {
+                return rc;
+            }
+            rc = pace_round(e);
+            if (rc != 0) {
+                return rc;
+            }
+        }
+    }
+    return 0;
+}
+
+/* --- Entries with an age --- */
+
+static void on_submitted(struct view_submit *submission, int status, enum verdict verdict)
+{
+    struct request *r = submission->data;
+    r->has_succeeded = status == 0 && verdict == VERDICT_OK;
+    fiber_end_operation(r->fiber);
+}
+
+static bool submit_aged(struct eraser *e, const struct age_walk *walk, const struct bytes *record)
+{
+    struct request r = {.fiber = fiber_current()};
+    struct view_submit submission = {.data = &r};
+    count_busy_time(e);
+    if (bytes_error(record) != 0 || fiber_begin_operation(r.fiber) != 0) {
+        return false;
+    }
+    if (views_submit_rules(e->node->views, walk->topic, walk->partition, record->data, record->len,
+                           &submission, on_submitted) != 0) {
+        fiber_end_operation(r.fiber);
+    }
+    fiber_await("record");
+    return r.has_succeeded;
+}
+
+/* 1: the walk is complete. */
+static int continue_walk(struct eraser *e, struct age_walk *walk, struct bytes *record)
+{
+    if (!views_current(e->node->views)) { /* it may lack a new webhook, or a name's new owner */
+        count_busy_time(e);
+        return pause_round(e, until_next_poll_us(e));
+    }
+    if (age_walk_step(walk, env_wall_ms(e->node->env), record) != 0) {
+        return 1;
+    }
+    if (record->len == 0) {
+        return pace_round(e);
+    }
+    return pause_round(e, pause_us(submit_aged(e, walk, record)));
+}
+
+static void visit_ages(struct eraser *e)
+{
+    struct age_walk walk = {
         .views = e->node->views,
         .site = {.retention_ms = e->age_ms,
                  .history_ms = e->node->config->accounts_watch_history_days * DAY_MS},
         .data = e,
         .covers = serves};
-}
-
-static enum progress submit_expiry(struct eraser *e, const struct bytes *record)
-{
-    struct request *r = request_new(e);
-    if (r == NULL || bytes_error(record) != 0 ||
-        views_submit_rules(e->node->views, e->ages.topic, e->ages.partition, record->data,
-                           record->len, &r->submit, on_submitted) != 0) {
-        request_end(e, r, false);
-    }
-    return PROGRESS_WAITS;
-}
-
-static enum progress visit_ages(struct eraser *e)
-{
-    enum progress progress = PROGRESS_MORE;
-    struct bytes record;
-    if (!views_current(e->node->views)) { /* it may lack a new webhook, or a name's new owner */
-        return PROGRESS_IDLE;
-    }
-    bytes_init(&record, EXPIRY_BYTES_MAX);
-    if (age_walk_step(&e->ages, env_wall_ms(e->node->env), &record) != 0) {
-        enter(e, PHASE_REST);
-    } else if (record.len > 0) {
-        progress = submit_expiry(e, &record);
-    }
-    bytes_close(&record);
-    return progress;
-}
-
-static int take_channel(void *data, const struct account_channel *channel)
-{
-    struct eraser *e = data;
-    text_copy(e->place.user, sizeof(e->place.user), channel->name);
-    e->has_subject = channel->closed;
-    return 1;
-}
-
-static void next_subject(struct eraser *e)
-{
-    struct views *views = e->node->views;
-    e->is_confirmed = false;
-    e->span = (struct chat_span){0};
-    if (e->phase == PHASE_USERS) {
-        if (accounts_next_deleted(views, &e->place) == 0) {
-            e->has_subject = accounts_user_state(views, e->place.user) == ACCOUNT_CLOSED;
-        } else {
-            enter(e, e->was_indexed ? PHASE_CHANNELS : PHASE_REPLAYS);
-        }
-    } else if (e->phase == PHASE_CHANNELS) {
-        const struct user_place last = e->place;
-        if (accounts_channels_after(views, last.user, take_channel, e) <= 0) {
-            enter(e, PHASE_REPLAYS);
-        }
-    } else if (e->place.partition < views_partitions(views, VIEW_CHAT)) {
-        e->has_subject = node_serves(e->node, VIEW_CHAT, e->place.partition) &&
-                         chat_replay_next_room(views, e->place.partition, e->place.user) == 0;
-        if (!e->has_subject) {
-            e->place = (struct user_place){.partition = e->place.partition + 1};
-        }
-    } else {
-        enter_ages(e);
+    int rc = 0;
+    while (rc == 0) {
+        struct bytes record;
+        bytes_init(&record, EXPIRY_BYTES_MAX);
+        rc = continue_walk(e, &walk, &record);
+        bytes_close(&record);
     }
 }
+
+/* --- The round --- */
 
 /* In the first partition that this node serves. */
 static uint32_t rank_for_rounds(const struct eraser *e)
@@ -363,72 +458,59 @@ static bool round_is_due(const struct eraser *e)
            views_migrated(e->node->views, VIEW_CHAT, CHAT_ERASURE_RULES);
 }
 
-static enum progress continue_round(struct eraser *e)
+static void visit_all(struct eraser *e)
 {
-    if (e->phase == PHASE_REST) {
-        if (!round_is_due(e)) {
-            return PROGRESS_IDLE;
-        }
-        enter(e, PHASE_USERS);
-        e->had_round = true;
-        e->was_indexed = erasure_is_indexed(e->node->views);
-        e->busy_ns = 0;
+    if (visit_users(e) != 0) {
+        return;
     }
-    uint64_t began_ns = env_now_ns(e->node->env);
-    enum progress progress = PROGRESS_MORE;
-    do {
-        if (e->phase == PHASE_AGES) {
-            progress = visit_ages(e);
-        } else if (!e->has_subject) {
-            next_subject(e);
-        } else {
-            progress = e->phase == PHASE_REPLAYS ? visit_room(e) : visit_owner(e);
-        }
-    } while (progress == PROGRESS_MORE && e->phase != PHASE_REST && work_has_time(&e->work));
-    e->busy_ns += env_now_ns(e->node->env) - began_ns;
-    return progress;
+    if (e->was_indexed && visit_channels(e) != 0) {
+        return;
+    }
+    if (visit_rooms(e) != 0) {
+        return;
+    }
+    visit_ages(e);
+}
+
+static void run_round(struct eraser *e)
+{
+    e->had_round = true;
+    e->was_indexed = erasure_is_indexed(e->node->views);
+    e->busy_ns = 0;
+    e->busy_since_ns = env_now_ns(e->node->env);
+    visit_all(e);
+    count_busy_time(e);
+    e->rest_began_ns = env_now_ns(e->node->env);
 }
 
 /* --- The service --- */
 
-static void on_work(struct work *work)
+static void run(void *data)
 {
-    struct eraser *e = work->data;
-    enum progress progress = PROGRESS_IDLE;
-    if (views_ready(e->node->views)) {
-        uint32_t short_ms = site_limits(e->node).chat_retain_ms;
-        e->age_ms = short_ms != 0 ? short_ms : CHAT_DELETED_MS;
-        views_set_retention(e->node->views, e->age_ms);
-        progress = expire(e);
-        progress = progress == PROGRESS_IDLE ? continue_round(e) : progress;
+    struct eraser *e = data;
+    if (expire_all(e) == 0 && round_is_due(e)) {
+        run_round(e);
     }
-    if (progress != PROGRESS_WAITS) {
-        uint64_t poll_us = period_left_us(env_now_ns(e->node->env), POLL_US);
-        work_start(work, progress == PROGRESS_MORE ? 0 : poll_us, on_work);
-    }
+    routine_start(&e->routine, until_next_poll_us(e));
 }
 
 int eraser_start(struct node *node, void **ret_state, struct error *err)
 {
     struct eraser *e = calloc(1, sizeof(*e));
-    if (e == NULL || work_init(node->env, &e->work) != 0) {
+    if (e == NULL || routine_init(node->env, &e->routine, "eraser", run, e) != 0) {
         free(e);
         return error_set(err, WEIR_ENOMEM, "erasure of chat: out of memory");
     }
     e->node = node;
-    e->work.data = e;
-    enter(e, PHASE_REST);
-    work_start(&e->work, POLL_US, on_work);
+    e->rest_began_ns = env_now_ns(node->env);
+    routine_start(&e->routine, POLL_US);
     *ret_state = e;
     return 0;
 }
 
+/* A record that is under way must not delay the stop. Closing the views ends it. */
 void eraser_stop(void *state)
 {
     struct eraser *e = state;
-    if (e->request != NULL) {
-        e->request->eraser = NULL;
-    }
-    work_close(&e->work);
-    free(e);
+    routine_close(&e->routine, free, e);
 }

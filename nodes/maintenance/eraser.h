@@ -9,7 +9,7 @@
  *
  * The last four are found by a round: hourly or once per retention of `chat`, and soon after the
  * index of erasure is complete. It visits deleted users, closed channels, rooms with a replay and
- * tables with an age, in slices. It keeps no state, so any node continues for another one. */
+ * tables with an age. It stores no state, so any node continues for another one. */
 #ifndef NODES_MAINTENANCE_ERASER_H
 #define NODES_MAINTENANCE_ERASER_H
 
