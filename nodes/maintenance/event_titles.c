@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/scheduler.h"
+#include "base/fiber/routine.h"
 #include "nodes/services/video/division.h"
 #include "nodes/site/schedule/event.h"
 #include "nodes/site/schedule/on_air.h"
@@ -20,7 +20,7 @@ struct titler {
     struct node *node;
     struct zones *zones;
     struct view_listener lifecycle, schedules;
-    struct work round;
+    struct routine round;
     struct bytes names; /* that this round has yet to check; NAME_SIZE each */
 };
 
@@ -160,18 +160,17 @@ static int add_if_offline(void *data, const char *channel)
     return add_name(t, channel);
 }
 
-static void run_round(struct work *work)
+static void run_round(void *titler)
 {
-    struct titler *t = work->data;
-    if (t->names.len == 0) {
-        bytes_reset(&t->names);
-        (void)lifecycle_live_each(t->node->views, add_live, t);
-        (void)event_titles_each(t->node->views, add_if_offline, t);
-    } else {
+    struct titler *t = titler;
+    bytes_reset(&t->names);
+    (void)lifecycle_live_each(t->node->views, add_live, t);
+    (void)event_titles_each(t->node->views, add_if_offline, t);
+    while (t->names.len > 0 && fiber_pace() == 0) {
         t->names.len -= NAME_SIZE;
         check_channel(t, (const char *)t->names.data + t->names.len);
     }
-    work_start(work, t->names.len > 0 ? 0 : ROUND_US, run_round);
+    routine_start(&t->round, ROUND_US);
 }
 
 static void on_lifecycle(void *titler, const struct view_event *event)
@@ -196,24 +195,23 @@ static void on_private(void *titler, const struct view_event *event)
 int event_titles_start(struct node *node, void **ret_state, struct error *err)
 {
     struct titler *t = calloc(1, sizeof(*t));
-    if (t == NULL || work_init(node->env, &t->round) != 0) {
+    if (t == NULL || routine_init(node->env, &t->round, "event titles", run_round, t) != 0) {
         free(t);
         return error_set(err, WEIR_ENOMEM, "titles of events: out of memory");
     }
     int rc = zones_new(node->env, &t->zones, err);
     if (rc != 0) {
-        work_close(&t->round);
+        routine_close(&t->round, NULL, NULL);
         free(t);
         return rc;
     }
     t->node = node;
-    t->round.data = t;
     bytes_init(&t->names, ROUND_BYTES_MAX);
     t->lifecycle = (struct view_listener){.data = t, .event = on_lifecycle};
     t->schedules = (struct view_listener){.data = t, .event = on_private};
     views_listen(node->views, VIEW_LIFECYCLE, &t->lifecycle);
     views_listen(node->views, VIEW_PRIVATE, &t->schedules);
-    work_start(&t->round, ROUND_US, run_round);
+    routine_start(&t->round, ROUND_US);
     *ret_state = t;
     return 0;
 }
@@ -223,7 +221,7 @@ void event_titles_stop(void *state)
     struct titler *t = state;
     views_unlisten(&t->lifecycle);
     views_unlisten(&t->schedules);
-    work_close(&t->round);
+    routine_close(&t->round, NULL, NULL);
     bytes_close(&t->names);
     zones_free(t->zones);
     free(t);
