@@ -8,7 +8,7 @@
 #include <strings.h>
 
 #include "base/crc32c.h"
-#include "base/scheduler.h"
+#include "base/fiber/routine.h"
 #include "base/text/strbuf.h"
 #include "nodes/edge/listings/directory_list.h"
 #include "nodes/edge/listings/json.h"
@@ -38,8 +38,10 @@ struct edge_streams {
     struct directory_list next; /* under way if it has a directory */
     uint64_t next_version;      /* of the directory, when the newest list began */
     uint64_t next_ns;           /* the time that it has cost */
-    struct work slices;
+    struct routine listing;     /* makes it, if there are many channels */
 };
+
+static void make_next(void *streams);
 
 /* --- The directory's entries --- */
 
@@ -84,11 +86,11 @@ static int describe(void *data, const struct lifecycle_channel *c, Weir__Directo
 int edge_streams_new(struct edge *e, struct edge_streams **ret_streams)
 {
     struct edge_streams *s = calloc(1, sizeof(*s));
-    if (s == NULL || work_init(e->node->env, &s->slices) != 0) {
+    if (s == NULL ||
+        routine_init(e->node->env, &s->listing, "list of streams", make_next, s) != 0) {
         free(s);
         return WEIR_ENOMEM;
     }
-    s->slices.data = s;
     s->edge = e;
     s->directory = e->node->live_channels;
     bytes_init(&s->described, STREAM_MAX);
@@ -103,7 +105,7 @@ void edge_streams_free(struct edge_streams *s)
         return;
     }
     directory_set_describer(s->directory, NULL, NULL);
-    work_close(&s->slices);
+    routine_close(&s->listing, NULL, NULL);
     directory_list_close(&s->list);
     directory_list_close(&s->next);
     http_body_unref(s->whole);
@@ -149,21 +151,20 @@ static void take_next(struct edge_streams *s)
     postpone_refresh(s);
 }
 
-static void on_slice(struct work *work)
+static void make_next(void *streams)
 {
-    struct edge_streams *s = work->data;
+    struct edge_streams *s = streams;
     struct env *env = s->edge->node->env;
-    uint64_t began_ns = env_now_ns(env);
-    bool goes_on = directory_list_step(&s->next);
-    while (goes_on && work_has_time(work)) {
-        goes_on = directory_list_step(&s->next);
-    }
-    s->next_ns += env_now_ns(env) - began_ns;
-    if (goes_on) {
-        work_start(work, 0, on_slice);
-    } else {
-        take_next(s);
-    }
+    do {
+        const uint64_t began_ns = env_now_ns(env);
+        const bool goes_on = directory_list_step(&s->next);
+        s->next_ns += env_now_ns(env) - began_ns;
+        if (!goes_on) {
+            take_next(s);
+            return;
+        }
+    } while (fiber_pace() == 0);
+    routine_start(&s->listing, 0); /* it lacks memory, or is closed */
 }
 
 static int refresh(struct edge_streams *s)
@@ -188,7 +189,7 @@ static int refresh(struct edge_streams *s)
     }
     s->next_version = directory_live_version(s->directory);
     if (directory_live_count(s->directory) > AT_ONCE_MAX) {
-        work_start(&s->slices, 0, on_slice);
+        routine_start(&s->listing, 0);
         return 0;
     }
     while (directory_list_step(&s->next)) {}
