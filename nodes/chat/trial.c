@@ -1,11 +1,12 @@
 /* Tries a filter on the last week of a room. The view keeps too little, so this reads the log:
- * window by window from the end, in slices of the loop's time. */
+ * window by window from the end, within the loop's budget. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "base/fiber/routine.h"
+#include "base/fiber/signal.h"
 #include "base/grow.h"
-#include "base/scheduler.h"
 #include "base/system/cpu_limit.h"
 #include "nodes/chat/command.h"
 #include "nodes/chat/link/remote.h"
@@ -37,9 +38,11 @@ struct trial {
     uint32_t number; /* of its request */
     char room[NAME_LEN_MAX + 1];
     struct filter *filter;
-    struct weir_consumer *consumer;
+    struct routine routine;
     struct env_timer deadline;
-    struct work work;
+    bool is_overdue;
+    struct fiber_signal news; /* of the consumer, or the deadline */
+    int failure;              /* of the consumer */
     struct list unchecked;    /* of the room, from the last fetch */
     int64_t begin, next, end; /* the present window */
     int64_t window;           /* offsets of the next one; it doubles in a gap of offsets */
@@ -50,7 +53,7 @@ struct trial {
     unsigned n_examples;
     struct deletion *deletions;
     size_t n_deletions, cap_deletions;
-    bool lacks_deletions, reads_oldest;
+    bool lacks_deletions;
     struct bytes json;
 };
 
@@ -60,20 +63,11 @@ struct unchecked {
     uint8_t value[];
 };
 
-static void stop_reading(struct trial *t)
+static void trial_free(void *trial)
 {
-    if (t->consumer != NULL) {
-        weir_consumer_close(t->consumer);
-        t->consumer = NULL;
-    }
-}
-
-static void trial_free(struct trial *t)
-{
-    stop_reading(t);
+    struct trial *t = trial;
     list_remove(&t->link);
     env_timer_close(&t->deadline);
-    work_close(&t->work);
     while (!list_empty(&t->unchecked)) {
         free(list_entry(list_pop(&t->unchecked), struct unchecked, link));
     }
@@ -115,7 +109,7 @@ static bool may_show(const struct trial *t, const struct example *e, bool comple
     return true;
 }
 
-static void finish(struct trial *t, bool complete)
+static void answer(struct trial *t, bool complete)
 {
     for (const struct example *e = t->examples; e < t->examples + t->n_examples; e++) {
         if (may_show(t, e, complete)) {
@@ -131,7 +125,6 @@ static void finish(struct trial *t, bool complete)
     json_put_number(&t->json, "matched", t->matched);
     conn_set_request_number(t->conn, t->number);
     conn_answer(t->conn, &t->json);
-    trial_free(t);
 }
 
 static void note_deletion(struct trial *t, const Weir__ChatRecord *r, int64_t offset)
@@ -181,27 +174,6 @@ static void check(struct trial *t, const struct batch_record *record)
     weir__chat_record__free_unpacked(r, NULL);
 }
 
-static void read_on(struct trial *t);
-
-static void check_slice(struct work *work)
-{
-    struct trial *t = work->data;
-    uint64_t began_ns = env_now_ns(t->conn->chat->env);
-    while (!list_empty(&t->unchecked) && work_has_time(work)) {
-        struct unchecked *u = list_entry(list_pop(&t->unchecked), struct unchecked, link);
-        check(t, &u->record);
-        free(u);
-    }
-    conn_charge(t->conn, began_ns);
-    if (!list_empty(&t->unchecked)) {
-        work_start(work, 0, check_slice);
-    } else if (t->next >= t->end) {
-        read_on(t);
-    } else {
-        weir_consumer_resume(t->consumer);
-    }
-}
-
 static void on_records(void *data, struct weir_consumer *consumer,
                        const struct batch_record *records, unsigned n, int64_t high_watermark)
 {
@@ -218,29 +190,24 @@ static void on_records(void *data, struct weir_consumer *consumer,
         }
         struct unchecked *u = malloc(sizeof(*u) + (size_t)r->value_len);
         if (u == NULL) {
-            finish(t, false);
-            return;
+            t->failure = WEIR_ENOMEM;
+            break;
         }
         u->record = *r;
         u->record.value = memcpy(u->value, r->value, (size_t)r->value_len);
         list_push_back(&t->unchecked, &u->link);
     }
     weir_consumer_pause(consumer);
-    work_start(&t->work, 0, check_slice);
+    fiber_signal_raise(&t->news);
 }
 
-/* A trimmed log may start inside the window, which is then the last one. */
 static void on_failed(void *data, struct weir_consumer *consumer, int status, const char *text)
 {
     struct trial *t = data;
     (void)consumer;
     (void)text;
-    if (status == WEIR_ERANGE && !t->reads_oldest && t->next == t->begin) {
-        t->reads_oldest = true;
-        read_on(t);
-    } else {
-        finish(t, false);
-    }
+    t->failure = status;
+    fiber_signal_raise(&t->news);
 }
 
 /* The log has no further record, so the window is read. */
@@ -250,35 +217,93 @@ static void on_caught_up(void *data, struct weir_consumer *consumer, int64_t hig
     if (high_watermark >= t->end && t->next < t->end) {
         t->next = t->end;
         weir_consumer_pause(consumer);
-        work_start(&t->work, 0, check_slice);
+        fiber_signal_raise(&t->news);
     }
 }
 
 static void on_deadline(struct env_timer *timer)
 {
-    finish(timer->data, false);
+    struct trial *t = timer->data;
+    t->is_overdue = true;
+    fiber_signal_raise(&t->news);
 }
 
-static void read_on(struct trial *t)
+/* `rc` is the result of a wait. */
+static int status_after(const struct trial *t, int rc)
+{
+    if (rc != 0) {
+        return rc;
+    }
+    return t->is_overdue ? WEIR_ETIMEOUT : t->failure;
+}
+
+static int check_next_fetch(struct trial *t)
+{
+    int rc = status_after(t, fiber_signal_await(&t->news, "records"));
+    if (rc != 0) {
+        return rc;
+    }
+    do {
+        rc = status_after(t, fiber_sleep(0));
+        if (rc != 0) {
+            return rc;
+        }
+        const uint64_t began_ns = env_now_ns(t->conn->chat->env);
+        while (!list_empty(&t->unchecked) && fiber_has_time()) {
+            struct unchecked *u = list_entry(list_pop(&t->unchecked), struct unchecked, link);
+            check(t, &u->record);
+            free(u);
+        }
+        conn_charge(t->conn, began_ns);
+    } while (!list_empty(&t->unchecked));
+    return 0;
+}
+
+static int check_window(struct trial *t, int64_t from)
 {
     const struct weir_consumer_events events = {
         .data = t, .records = on_records, .failed = on_failed, .caught_up = on_caught_up};
     const struct chat *chat = t->conn->chat;
-    stop_reading(t);
-    if (t->next >= t->end) {
-        if (t->begin <= t->first || t->reads_oldest || t->oldest_ms < t->from_ms) {
-            finish(t, true);
-            return;
-        }
+    struct weir_consumer *consumer = NULL;
+    t->failure = 0;
+    t->news.is_raised = t->is_overdue;
+    int rc = weir_consume(chat->node->client, view_topic_names[VIEW_CHAT],
+                          chat_partition(chat->views, t->room), from, &events, &consumer, NULL);
+    if (rc != 0) {
+        return rc;
+    }
+    while ((rc = check_next_fetch(t)) == 0 && t->next < t->end) {
+        weir_consumer_resume(consumer);
+    }
+    weir_consumer_close(consumer);
+    return rc;
+}
+
+static int check_week(struct trial *t)
+{
+    while (t->begin > t->first && t->oldest_ms >= t->from_ms) {
         t->end = t->begin;
         t->window = MAX(t->window, WINDOW_RECORDS);
         t->next = t->begin = MAX(t->end - t->window, t->first);
+        const int rc = check_window(t, t->begin);
+        if (rc == WEIR_ERANGE && t->next == t->begin) {
+            /* A trimmed log starts inside the window, which is then the last one. */
+            return check_window(t, WEIR_OFFSET_BEGIN);
+        }
+        if (rc != 0) {
+            return rc;
+        }
     }
-    int64_t from = t->reads_oldest ? WEIR_OFFSET_BEGIN : t->next;
-    if (weir_consume(chat->node->client, view_topic_names[VIEW_CHAT],
-                     chat_partition(chat->views, t->room), from, &events, &t->consumer,
-                     NULL) != 0) {
-        finish(t, false);
+    return 0;
+}
+
+static void run(void *trial)
+{
+    struct trial *t = trial;
+    const bool is_complete = check_week(t) == 0;
+    if (!fiber_is_cancelled()) {
+        answer(t, is_complete);
+        routine_close(&t->routine, trial_free, t);
     }
 }
 
@@ -303,10 +328,10 @@ static void do_try_filter(struct conn *c, struct request *r)
         running++;
     }
     struct trial *t = running < TRIALS_MAX ? calloc(1, sizeof(*t)) : NULL;
-    if (t == NULL || work_init(chat->env, &t->work) != 0 ||
+    if (t == NULL || routine_init(chat->env, &t->routine, "trial of a filter", run, t) != 0 ||
         env_timer_init(chat->env, &t->deadline) != 0) {
         if (t != NULL) {
-            work_close(&t->work);
+            routine_close(&t->routine, NULL, NULL);
         }
         conn_error(c, "busy", r->nonce, "other filters are being tried on this node");
         filter_free(filter);
@@ -323,11 +348,11 @@ static void do_try_filter(struct conn *c, struct request *r)
     t->from_ms = t->oldest_ms - WEEK_MS;
     t->json = answer_begin(r->command->name, r->room, r->nonce);
     bytes_printf(&t->json, ",\"items\":[");
-    t->deadline.data = t->work.data = t;
+    t->deadline.data = t;
     list_init(&t->unchecked);
     env_timer_start(&t->deadline, PATIENCE_US, on_deadline);
     list_push_back(&chat->trials, &t->link);
-    read_on(t);
+    routine_start(&t->routine, 0);
 }
 
 void conn_forget_trials(struct conn *c)
@@ -336,7 +361,7 @@ void conn_forget_trials(struct conn *c)
     {
         struct trial *t = list_entry(it, struct trial, link);
         if (t->conn == c) {
-            trial_free(t);
+            routine_close(&t->routine, trial_free, t);
         }
     }
 }
