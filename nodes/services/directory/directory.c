@@ -91,10 +91,18 @@ static void stop_input(struct directory_part *part)
 {
     directory_unsubscribe_all(part);
     directory_videos_stop(part);
-    call_cancel(&part->call);
-    work_close(&part->work);
-    part->work = (struct work){0};
+    routine_close(&part->routine, NULL, NULL);
+    part->routine = (struct routine){0};
     part->input = INPUT_NONE;
+}
+
+static int init_routine(struct directory_part *part, enum directory_input input)
+{
+    struct env *env = part->directory->node->env;
+    if (input == INPUT_VIEWS) {
+        return routine_init(env, &part->routine, "directory scan", directory_feed_scan, part);
+    }
+    return routine_init(env, &part->routine, "directory poll", directory_fetch_poll, part);
 }
 
 /* Without memory the partition has no input, and the next tick tries again. */
@@ -104,11 +112,10 @@ static void set_input(struct directory_part *part, enum directory_input input)
         return;
     }
     stop_input(part);
-    if (input == INPUT_NONE || work_init(part->directory->node->env, &part->work) != 0) {
+    if (input == INPUT_NONE || init_routine(part, input) != 0) {
         directory_part_clear(part);
         return;
     }
-    part->work.data = part;
     part->input = input;
     if (input == INPUT_VIEWS) {
         directory_feed_start(part);

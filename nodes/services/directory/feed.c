@@ -98,14 +98,13 @@ static void remove_ended(struct directory_part *part)
 
 /* --- Scanning --- */
 
-static void begin_scan(struct work *work);
-
 static void restart(struct directory_part *part, uint64_t delay_us)
 {
     part->is_filled = false;
     directory_unsubscribe_all(part);
     directory_mark_stale(part);
-    work_start(&part->work, delay_us, begin_scan);
+    part->n_restarts++;
+    routine_start(&part->routine, delay_us);
 }
 
 void directory_feed_fail(struct directory_part *part, int rc)
@@ -115,10 +114,8 @@ void directory_feed_fail(struct directory_part *part, int rc)
     restart(part, RETRY_US);
 }
 
-/* A slice of its own, so that partitions that begin together share one refresh. */
-static void finish_scan(struct work *work)
+static void finish_scan(struct directory_part *part)
 {
-    struct directory_part *part = work->data;
     int rc = directory_refresh_if_due(part->directory);
     if (rc != 0) {
         directory_feed_fail(part, rc);
@@ -151,16 +148,25 @@ static bool has_caught_up(const struct directory_part *part, enum view_topic top
     return views_partitions(views, topic) > 0;
 }
 
-static void begin_scan(struct work *work)
+void directory_feed_scan(void *directory_part)
 {
-    struct directory_part *part = work->data;
+    struct directory_part *part = directory_part;
+    const unsigned n_restarts = part->n_restarts;
     remove_ended(part);
     if (!has_caught_up(part, VIEW_ACCOUNTS) || !has_caught_up(part, VIEW_LIFECYCLE)) {
-        work_start(work, POLL_US, begin_scan);
+        routine_start(&part->routine, POLL_US);
         return;
     }
     part->directory->refreshed_ns = 0;
-    work_start(work, 0, finish_scan);
+    const int rc = fiber_sleep(0); /* partitions that begin together share one refresh */
+    if (fiber_is_cancelled() || part->n_restarts != n_restarts) {
+        return;
+    }
+    if (rc != 0) {
+        directory_feed_fail(part, rc);
+        return;
+    }
+    finish_scan(part);
 }
 
 void directory_feed_start(struct directory_part *part)

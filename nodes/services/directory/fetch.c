@@ -1,5 +1,6 @@
 /* Polls a home of a partition that this node does not serve for its live channels. */
 #include "base/logging.h"
+#include "nodes/runtime/await.h"
 #include "nodes/services/directory/priv.h"
 #include "proto/calls/lists.pb-c.h"
 #include "proto/checksummed.h"
@@ -69,9 +70,7 @@ int directory_part_update(struct directory_part *part, const uint8_t *changes, s
     return rc;
 }
 
-static void poll_home(struct work *work);
-
-static void on_failure(struct directory_part *part, int rc)
+static void note_failure(struct directory_part *part, int rc)
 {
     struct node_directory *d = part->directory;
     bool is_silent = env_now_ns(d->node->env) - part->answered_ns >= SILENT_NS;
@@ -81,45 +80,59 @@ static void on_failure(struct directory_part *part, int rc)
         directory_part_clear(part);
     }
     part->has_failed = true;
-    work_start(&part->work, d->is_filled ? PAUSE_US : AGAIN_US, poll_home);
+    routine_start(&part->routine, d->is_filled ? PAUSE_US : AGAIN_US);
     directory_check_filled(d, is_silent);
 }
 
-static void on_reply(void *data, int rc, const void *message)
+struct polled {
+    struct directory_part *part;
+    int rc;
+};
+
+static void take_reply(void *data, int rc, const void *message)
 {
-    struct directory_part *part = data;
+    struct polled *polled = data;
     const Weir__DirectoryReply *reply = message;
+    polled->rc = rc;
     if (rc == 0) {
-        rc = directory_part_update(part, reply->changes.data, reply->changes.len);
+        polled->rc = directory_part_update(polled->part, reply->changes.data, reply->changes.len);
     }
-    if (rc < 0) {
-        on_failure(part, rc);
-        return;
-    }
-    part->has_failed = false;
-    part->answered_ns = env_now_ns(part->directory->node->env);
-    work_start(&part->work, rc > 0 ? PAGE_US : PAUSE_US, poll_home);
-    directory_check_filled(part->directory, false);
 }
 
-static void poll_home(struct work *work)
+/* 1: the home has more. */
+static int fetch_page(struct directory_part *part)
 {
-    struct directory_part *part = work->data;
     Weir__DirectoryRequest request = WEIR__DIRECTORY_REQUEST__INIT;
+    struct polled polled = {.part = part};
     request.partition = part->partition;
     request.source = part->source;
     request.position = part->position;
     request.only_live = true;
     request.lagging = part->has_failed; /* a home that lags is better than none */
-    int rc = call_home(part->directory->node, &request.base, on_reply, part, &part->call);
-    if (rc != 0) {
-        on_failure(part, rc);
+    const int rc = await_call(part->directory->node, NULL, &request.base, take_reply, &polled);
+    return rc != 0 ? rc : polled.rc;
+}
+
+void directory_fetch_poll(void *directory_part)
+{
+    struct directory_part *part = directory_part;
+    const int rc = fetch_page(part);
+    if (fiber_is_cancelled()) {
+        return;
     }
+    if (rc < 0) {
+        note_failure(part, rc);
+        return;
+    }
+    part->has_failed = false;
+    part->answered_ns = env_now_ns(part->directory->node->env);
+    routine_start(&part->routine, rc > 0 ? PAGE_US : PAUSE_US);
+    directory_check_filled(part->directory, false);
 }
 
 void directory_fetch_start(struct directory_part *part)
 {
     directory_mark_stale(part);
     part->answered_ns = env_now_ns(part->directory->node->env);
-    work_start(&part->work, (uint64_t)part->partition * STAGGER_US, poll_home);
+    routine_start(&part->routine, (uint64_t)part->partition * STAGGER_US);
 }

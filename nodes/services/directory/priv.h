@@ -8,6 +8,7 @@
 #ifndef NODES_SERVICES_DIRECTORY_PRIV_H
 #define NODES_SERVICES_DIRECTORY_PRIV_H
 
+#include "base/fiber/routine.h"
 #include "base/map.h"
 #include "base/scheduler.h"
 #include "nodes/homes/homes.h"
@@ -73,7 +74,8 @@ struct directory_part {
     struct node_directory *directory;
     uint32_t partition;
     enum directory_input input;
-    struct work work; /* of the input */
+    struct routine routine; /* of the input */
+    unsigned n_restarts;    /* of its scan */
     bool is_filled;
     /* A random number of the serving node; positions count only with it. 0: no node reads from this
      * one yet, or this one has read nothing. */
@@ -96,7 +98,6 @@ struct directory_part {
     unsigned n_pages;
 
     /* fetch.c */
-    struct call *call;
     uint64_t position, answered_ns, videos_tag;
     bool has_failed; /* the last time */
 };
@@ -170,6 +171,8 @@ void directory_part_clear(struct directory_part *part);
 /* --- feed.c --- */
 
 void directory_feed_listen(struct node_directory *d);
+/* The function of the part's routine. */
+void directory_feed_scan(void *directory_part);
 void directory_feed_start(struct directory_part *part);
 /* After an error of the views: reads the partition again, after a pause. */
 void directory_feed_fail(struct directory_part *part, int rc);
@@ -215,6 +218,8 @@ void directory_live_on_call(void *directory, struct incoming *in, const void *me
 
 /* --- fetch.c --- */
 
+/* The function of the part's routine. */
+void directory_fetch_poll(void *directory_part);
 void directory_fetch_start(struct directory_part *part);
 /* The caller frees it. NULL: it is damaged, or no memory is left. */
 Weir__DirectoryChanges *directory_changes_unpack(const uint8_t *changes, size_t len);
