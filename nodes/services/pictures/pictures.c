@@ -49,12 +49,13 @@ static void on_homes_changed(void *data)
 int pictures_start(struct node *node, void **ret_state, struct error *err)
 {
     struct pictures *p = calloc(1, sizeof(*p));
-    if (p == NULL || work_init(node->env, &p->sweep.work) != 0) {
+    if (p == NULL || routine_init(node->env, &p->sweep.routine, "sweep of pictures",
+                                  picture_sweep_run, p) != 0) {
         free(p);
         return error_set(err, WEIR_ENOMEM, "pictures: out of memory");
     }
     p->node = node;
-    p->sweep.work.data = p->sweep.list.data = p->start_reads.data = p;
+    p->start_reads.data = p;
     list_init(&p->of_files.waiting);
     list_init(&p->of_log.waiting);
     p->records = (struct view_listener){.data = p, .event = on_record, .skipped = on_skipped};
@@ -68,14 +69,14 @@ int pictures_start(struct node *node, void **ret_state, struct error *err)
     return 0;
 }
 
-static void free_when_idle(struct pictures *p)
+static void free_when_idle(void *pictures)
 {
-    if (p->n_in_store > 0) {
+    struct pictures *p = pictures;
+    if (p->n_in_store > 0 || p->sweep.routine.fiber != NULL) {
         return;
     }
     void (*cb)(void *data) = p->stop_cb;
     void *data = p->stop_data;
-    bytes_close(&p->sweep.names);
     free(p);
     cb(data);
 }
@@ -97,7 +98,6 @@ void pictures_stop(void *state, void (*cb)(void *data), void *data)
     p->stop_data = data;
     views_unlisten(&p->records);
     homes_unlisten(&p->homes);
-    work_close(&p->sweep.work);
     picture_reads_stop(p);
-    free_when_idle(p);
+    routine_close(&p->sweep.routine, free_when_idle, p);
 }

@@ -3,9 +3,9 @@
 #define NODES_SERVICES_PICTURES_PRIV_H
 
 #include "base/bytes.h"
+#include "base/fiber/routine.h"
 #include "base/logging.h"
 #include "base/map.h"
-#include "base/scheduler.h"
 #include "nodes/homes/homes.h"
 #include "nodes/services/pictures/pictures.h"
 
@@ -14,14 +14,9 @@
 #define PICTURE_OBJECT_SIZE (STORE_OBJECT_NAME_MAX + 1)
 
 struct picture_sweep {
-    struct work work;
+    struct routine routine;
     bool is_due[PICTURE_FOLDERS];
-    bool is_running;
     unsigned folder; /* the present one */
-    bool has_failed; /* in that folder */
-    struct store_list list;
-    struct bytes names;
-    size_t at; /* in `names` */
     struct log_throttle complaints;
 };
 
@@ -62,6 +57,8 @@ void picture_file_write(struct pictures *p, const char *object, const uint8_t *b
 void picture_reads_stop(struct pictures *p);
 
 /* sweep.c */
+/* The function of the routine. */
+void picture_sweep_run(void *pictures);
 void picture_sweep_folder(struct pictures *p, unsigned folder);
 void picture_sweep_all(struct pictures *p);
 

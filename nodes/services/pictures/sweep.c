@@ -4,79 +4,76 @@
 
 #include "base/text/strbuf.h"
 #include "nodes/services/pictures/priv.h"
+#include "store/await.h"
 
 #define RETRY_US        1000000
 #define NAMES_BYTES_MAX (64U << 20)
 #define COMPLAINTS_NS   UINT64_C(60000000000)
 
-static void list_next_folder(struct work *work);
-static void check_files(struct work *work);
-
-static void note_status(struct pictures *p, int status)
+/* True: it is a failure, so the folder is due again. */
+static bool note_status(struct pictures *p, const char *path, int status)
 {
     struct picture_sweep *s = &p->sweep;
-    if (status == 0 || status == WEIR_ENOTFOUND) {
-        return;
+    if (status == 0 || status == WEIR_ENOTFOUND || fiber_is_cancelled()) {
+        return false;
     }
-    s->has_failed = s->is_due[s->folder] = true;
+    s->is_due[s->folder] = true;
     if (status != WEIR_EBUSY &&
         log_throttle_pass(&s->complaints, env_now_ns(p->node->env), COMPLAINTS_NS)) {
-        log_warn("pictures_not_removed", "path=" LOG_Q " error=" LOG_Q, s->list.path,
-                 error_name(status));
+        log_warn("pictures_not_removed", "path=" LOG_Q " error=" LOG_Q, path, error_name(status));
     }
+    return true;
 }
 
-static void on_store_done(void *data, int status)
+/* The mark of a failed write counts as its object. */
+static int remove_if_outdated(struct pictures *p, const char *folder, const char *file)
 {
-    struct pictures *p = data;
-    if (pictures_continue(p)) {
-        note_status(p, status);
-        work_start(&p->sweep.work, 0, check_files);
-    }
-}
-
-/* True: its removal has started. The mark of a failed write counts as its object. */
-static bool remove_if_outdated(struct pictures *p, const char *file)
-{
-    char folder[PICTURE_FOLDER_SIZE], object[PICTURE_OBJECT_SIZE];
-    picture_folder_name(p->sweep.folder, folder);
+    char object[PICTURE_OBJECT_SIZE];
     if (!str_format(object, sizeof(object), "%s/%.*s", folder, (int)strcspn(file, "~"), file) ||
         !store_object_valid(object)) {
-        return false;
+        return 0;
     }
-    int rc = picture_file_check(p, object);
+    const int rc = picture_file_check(p, object);
     if (rc != WEIR_ENOTFOUND) {
-        note_status(p, rc);
-        return false;
+        return rc;
     }
-    rc = store_remove(p->node->store, object, on_store_done, p);
-    note_status(p, rc);
-    p->n_in_store += rc == 0;
-    return rc == 0;
-}
-
-static void check_files(struct work *work)
-{
-    struct pictures *p = work->data;
-    struct picture_sweep *s = &p->sweep;
-    while (s->at < s->names.len) {
-        const char *file = (const char *)s->names.data + s->at;
-        s->at += strlen(file) + 1;
-        if (remove_if_outdated(p, file)) {
-            return;
-        }
-        if (!work_has_time(work)) {
-            work_start(work, 0, check_files);
-            return;
-        }
+    struct store_wait wait;
+    if (store_wait_begin(&wait) != 0) {
+        return WEIR_ECLOSED;
     }
-    bytes_close(&s->names);
-    work_start(work, s->has_failed ? RETRY_US : 0, list_next_folder);
+    return store_wait_end(&wait, store_remove(p->node->store, object, store_wait_on_done, &wait));
 }
 
 static void on_listed(struct store_list *list, int status)
 {
-    on_store_done(list->data, status);
+    store_wait_on_done(list->data, status);
+}
+
+/* False: something has failed. */
+static bool sweep_present_folder(struct pictures *p)
+{
+    char folder[PICTURE_FOLDER_SIZE];
+    struct bytes names;
+    struct store_wait wait;
+    struct store_list list = {.data = &wait}; /* it has the folder's path */
+    if (store_wait_begin(&wait) != 0) {
+        return false;
+    }
+    picture_folder_name(p->sweep.folder, folder);
+    bytes_init(&names, NAMES_BYTES_MAX);
+    store_list_start(p->node->store, folder, STORE_LIST_FILES, &names, &list, on_listed);
+    bool has_failed = note_status(p, list.path, store_wait_end(&wait, 0));
+    size_t at = 0;
+    while (at < names.len && fiber_pace() == 0) {
+        const char *file = (const char *)names.data + at;
+        at += strlen(file) + 1;
+        has_failed |= note_status(p, list.path, remove_if_outdated(p, folder, file));
+    }
+    if (at < names.len) {
+        has_failed = p->sweep.is_due[p->sweep.folder] = true;
+    }
+    bytes_close(&names);
+    return !has_failed;
 }
 
 /* In turns, so that a busy or failing folder does not hold up the others. */
@@ -92,34 +89,28 @@ static bool take_due_folder(struct picture_sweep *s)
     return false;
 }
 
-static void list_next_folder(struct work *work)
+void picture_sweep_run(void *pictures)
 {
-    struct pictures *p = work->data;
-    struct picture_sweep *s = &p->sweep;
-    char folder[PICTURE_FOLDER_SIZE];
-    if (!views_ready(p->node->views) || !homes_are_known(p->node->homes)) {
-        work_start(work, RETRY_US, list_next_folder); /* good files would look outdated */
-        return;
-    }
-    if (!take_due_folder(s)) {
-        s->is_running = false;
-        return;
-    }
-    s->at = 0;
-    s->has_failed = false;
-    bytes_init(&s->names, NAMES_BYTES_MAX);
-    picture_folder_name(s->folder, folder);
-    p->n_in_store++;
-    store_list_start(p->node->store, folder, STORE_LIST_FILES, &s->names, &s->list, on_listed);
+    struct pictures *p = pictures;
+    uint64_t pause_us = 0;
+    do {
+        if (!views_ready(p->node->views) || !homes_are_known(p->node->homes)) {
+            pause_us = RETRY_US; /* good files would look outdated */
+        } else if (take_due_folder(&p->sweep)) {
+            pause_us = sweep_present_folder(p) ? 0 : RETRY_US;
+        } else {
+            return;
+        }
+    } while (fiber_sleep(pause_us) == 0);
+    routine_start(&p->sweep.routine, RETRY_US); /* it lacks memory, or is closed */
 }
 
 void picture_sweep_folder(struct pictures *p, unsigned folder)
 {
     struct picture_sweep *s = &p->sweep;
     s->is_due[folder] = true;
-    if (!s->is_running) {
-        s->is_running = true;
-        work_start(&s->work, 0, list_next_folder);
+    if (s->routine.fiber == NULL) {
+        routine_start(&s->routine, 0);
     }
 }
 

@@ -63,9 +63,15 @@ int __wrap_env_unlink(struct env *env, const char *path, struct error *err)
 
 /* --- The node --- */
 
+static bool is_sweeping(void)
+{
+    const struct picture_sweep *s = &pictures->sweep;
+    return s->routine.fiber != NULL || memchr(s->is_due, true, sizeof(s->is_due)) != NULL;
+}
+
 static void settle(void)
 {
-    RUN_UNTIL(!pictures->sweep.is_running && pictures->n_in_store == 0);
+    RUN_UNTIL(!is_sweeping() && pictures->n_in_store == 0);
 }
 
 static void start(void)
