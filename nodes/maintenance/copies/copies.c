@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/address.h"
+#include "net/json/grow.h"
 #include "net/json/text.h"
 #include "nodes/maintenance/copies/copies_priv.h"
 #include "nodes/services/health/condition.h"
@@ -41,7 +42,7 @@ static json_t *members_json(const struct copies *c)
     json_t *list = json_array();
     for (uint32_t i = 0; i < c->config->n_nodes; i++) {
         if (is_counted(c, c->config->nodes[i].id)) {
-            (void)json_array_append_new(list, json_string(c->config->nodes[i].name));
+            list = json_with_element(list, json_string(c->config->nodes[i].name));
         }
     }
     return list;
@@ -57,9 +58,9 @@ static json_t *nodes_json(const struct copies *c)
         if (n->standing == CONFIG_NODE_GONE) {
             continue;
         }
-        (void)json_array_append_new(list, json_pack("{s:s, s:s, s:b}", "name", n->name, "at",
-                                                    ADDRESS_TEXT(at->host, at->port), "draining",
-                                                    n->standing == CONFIG_NODE_DRAINING));
+        list = json_with_element(list, json_pack("{s:s, s:s, s:b}", "name", n->name, "at",
+                                                 ADDRESS_TEXT(at->host, at->port), "draining",
+                                                 n->standing == CONFIG_NODE_DRAINING));
     }
     return list;
 }
@@ -191,15 +192,19 @@ static void stopped(struct env_defer *defer)
     void (*cb)(void *data) = c->stop_cb;
     void *data = c->stop_data;
     free(c->late.broadcasts);
-    free(c->sweep.broadcasts);
     free(c);
     cb(data);
 }
 
+static bool is_busy(const struct round *r)
+{
+    return r->n_running > 0 || r->routine.fiber != NULL;
+}
+
 void copies_stop_when_done(struct copies *c)
 {
-    unsigned n_running = c->scan.n_running + c->scrub.n_running + c->handover.n_running;
-    if (c->stop_cb != NULL && n_running == 0 && c->marks.changing == NULL) {
+    const bool has_round = is_busy(&c->scan) || is_busy(&c->scrub) || is_busy(&c->handover);
+    if (c->stop_cb != NULL && !has_round && c->marks.changing == NULL) {
         c->stop_defer.data = c;
         env_defer(c->node->env, &c->stop_defer, stopped);
     }

@@ -4,8 +4,9 @@
 
 #include "base/bandwidth.h"
 #include "base/env_call.h"
+#include "base/fiber/routine.h"
+#include "base/fiber/signal.h"
 #include "base/metrics.h"
-#include "base/scheduler.h"
 #include "nodes/homes/homes.h"
 #include "nodes/maintenance/copies/copies.h"
 #include "store/place.h"
@@ -142,26 +143,16 @@ struct late {
         char channel[NAME_LEN_MAX + 1];
     } *broadcasts;
     size_t n, cap;
-    struct bytes names;
-    struct store_list list;
 };
 /* Before the walk of a handover: notes the share's live broadcasts. WEIR_ENOMEM. */
 int late_note_live(struct round *r);
-/* After the walk: calls sweep_start, or round_end if their folders have video that is needed. */
-void late_check(struct round *r);
+/* After the walk, on the round's fiber. True: their folders may have video that is needed. */
+bool late_files_are_needed(struct round *r);
 
 /* --- sweep.c --- */
 
-struct sweep {
-    struct lifecycle_place place;
-    uint64_t *broadcasts;
-    size_t n, cap;
-    struct store_erase erase;
-    struct env_io sync;
-    char parent[1024];
-};
-/* Erases all folders of the round's share, then calls round_end. */
-void sweep_start(struct round *r);
+/* Erases all folders of the round's share, on the round's fiber. */
+int sweep_share(struct round *r);
 
 /* --- bucket_scrub.c --- */
 
@@ -176,17 +167,17 @@ struct round {
     struct copies *copies;
     enum round_kind kind;
     struct share *share;
-    struct view_catch_up catch_up;
+    struct routine routine; /* a run is one round of one share */
+    struct fiber_signal job_ended;
     /* Of this page. */
     struct store_group group;
     store_nodes able, self, up;
     char channel[NAME_LEN_MAX + 1];
-    struct work work;
     struct lifecycle_place place;
     struct list queue; /* waiting jobs of this page */
     struct list jobs;  /* running jobs */
     unsigned n_running, n_running_max;
-    bool running, more, no_space;
+    bool more, no_space;
     uint64_t started_ns, page_ns;
     struct bandwidth read_pace;
     /* Of the running round. */
@@ -201,12 +192,12 @@ struct round {
 int round_open(struct copies *c, struct round *r, enum round_kind kind);
 /* Starts a resting round at once. */
 void round_hurry(struct round *r);
-/* Drops waiting jobs; n_running counts those still in flight. Safe on a zeroed round. */
+/* Cancels the run, and drops waiting jobs; n_running counts those still in flight. Safe on a zeroed
+ * round. */
 void round_close(struct round *r);
 void round_job_done(struct job *j);
 /* True when the homes have changed since it began. */
 bool round_is_stale(const struct round *r);
-void round_end(struct round *r);
 
 /* --- copies.c --- */
 
@@ -217,7 +208,6 @@ struct copies {
     struct round scan, scrub, handover;
     struct bucket_scrub *bucket_scrub;
     struct late late;
-    struct sweep sweep;
     struct marks marks;
     struct homes_listener homes_listener;
     struct share shares[CONFIG_PARTITIONS_MAX];

@@ -8,6 +8,7 @@
 
 #include "base/grow.h"
 #include "nodes/maintenance/copies/copies_priv.h"
+#include "store/await.h"
 #include "views/recording/recording.h"
 
 #define NAMES_MAX (64u << 20)
@@ -67,37 +68,26 @@ static bool needs_files(struct views *views, const struct late_broadcast *b,
     return needs;
 }
 
-static void on_listed(struct store_list *list, int status)
+static bool is_folder_needed(const struct node *node, const struct late_broadcast *b)
 {
-    struct round *r = list->data;
-    struct copies *c = r->copies;
-    struct late *l = &c->late;
-    bool waits =
-        status != WEIR_ENOTFOUND && (status != 0 || c->stopping ||
-                                     needs_files(c->node->views, &l->broadcasts[l->n], &l->names));
-    bytes_close(&l->names);
-    r->n_running--;
-    if (c->stopping) {
-        copies_stop_when_done(c);
-    } else if (waits) {
-        r->n_missing++;
-        round_end(r);
-    } else {
-        late_check(r);
-    }
+    char id[17];
+    struct bytes names;
+    (void)snprintf(id, sizeof(id), "%016" PRIx64, b->id);
+    bytes_init(&names, NAMES_MAX);
+    const int rc = store_await_list(node->store, id, STORE_LIST_ALL, &names);
+    const bool is_needed = rc != WEIR_ENOTFOUND &&
+                           (rc != 0 || fiber_is_cancelled() || needs_files(node->views, b, &names));
+    bytes_close(&names);
+    return is_needed;
 }
 
-void late_check(struct round *r)
+bool late_files_are_needed(struct round *r)
 {
     struct late *l = &r->copies->late;
-    char id[17];
-    if (l->n == 0) {
-        sweep_start(r);
-        return;
+    while (l->n > 0) {
+        if (is_folder_needed(r->copies->node, &l->broadcasts[--l->n])) {
+            return true;
+        }
     }
-    (void)snprintf(id, sizeof(id), "%016" PRIx64, l->broadcasts[--l->n].id);
-    bytes_init(&l->names, NAMES_MAX);
-    l->list.data = r;
-    r->n_running++;
-    store_list_start(r->copies->node->store, id, STORE_LIST_ALL, &l->names, &l->list, on_listed);
+    return false;
 }

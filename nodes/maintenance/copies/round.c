@@ -4,6 +4,7 @@
 
 #include "base/logging.h"
 #include "nodes/maintenance/copies/copies_priv.h"
+#include "nodes/runtime/await.h"
 #include "nodes/services/forwarding/media.h"
 #include "views/lifecycle/walk.h"
 
@@ -13,8 +14,6 @@
  * Fetches have a limit of their own. */
 #define PAGE_REST 3
 #define RETRY_US  1000000u
-
-static void on_slice(struct work *work);
 
 static uint64_t since_us(const struct round *r, uint64_t from_ns)
 {
@@ -37,7 +36,6 @@ static void round_begin(struct round *r)
     struct copies *c = r->copies;
     r->place = first_place(r);
     r->offset = views_offset(c->node->views, VIEW_LIFECYCLE, r->share->view);
-    r->running = true;
     r->more = true;
     r->no_space = false;
     r->started_ns = env_now_ns(c->node->env);
@@ -46,7 +44,6 @@ static void round_begin(struct round *r)
     if (r->kind == ROUND_HANDOVER && late_note_live(r) != 0) {
         r->n_missing++;
     }
-    work_start(&r->work, 0, on_slice);
 }
 
 /* A scrub takes too long to start again. */
@@ -74,16 +71,15 @@ static void log_round(const struct round *r)
     }
 }
 
-void round_end(struct round *r)
+static void round_end(struct round *r)
 {
-    r->running = false;
-    if (!round_is_stale(r)) { /* else it stays due */
-        if (r->kind != ROUND_HANDOVER) {
-            log_round(r);
-        }
-        share_round_ended(r);
+    if (round_is_stale(r)) {
+        return; /* it stays due */
     }
-    work_start(&r->work, 0, on_slice);
+    if (r->kind != ROUND_HANDOVER) {
+        log_round(r);
+    }
+    share_round_ended(r);
 }
 
 /* --- Pages --- */
@@ -168,93 +164,88 @@ static void page_begin(struct round *r)
     }
 }
 
-/* Starts jobs up to the limit. Once all are done: the next page, after a rest, or the end. */
-static void advance(struct round *r)
+/* Those of the page, a few at a time. */
+static int run_jobs(struct round *r)
 {
-    while (r->n_running < r->n_running_max && !list_empty(&r->queue)) {
-        struct job *j = list_entry(list_pop(&r->queue), struct job, link);
-        r->n_running++;
-        list_push_back(&r->jobs, &j->link);
-        job_start(j);
+    for (;;) {
+        while (r->n_running < r->n_running_max && !list_empty(&r->queue)) {
+            struct job *j = list_entry(list_pop(&r->queue), struct job, link);
+            r->n_running++;
+            list_push_back(&r->jobs, &j->link);
+            job_start(j);
+        }
+        if (r->n_running == 0) {
+            return 0;
+        }
+        const int rc = fiber_signal_await(&r->job_ended, "jobs");
+        if (rc != 0) {
+            return rc;
+        }
     }
-    if (r->n_running > 0) {
-        return;
+}
+
+/* `more` is still set if it has ended early. */
+static void walk_pages(struct round *r)
+{
+    uint64_t rest_us = 0;
+    while (fiber_sleep(rest_us) == 0 && !round_is_stale(r)) {
+        page_begin(r);
+        if (run_jobs(r) != 0 || !r->more || r->no_space || round_is_stale(r)) {
+            return;
+        }
+        const bool rests = r->kind == ROUND_SCAN && r->n_made == r->page_made;
+        rest_us = rests ? PAGE_REST * since_us(r, r->page_ns) : 0;
     }
-    if (r->more && !r->no_space && !round_is_stale(r)) {
-        bool rests = r->kind == ROUND_SCAN && r->n_made == r->page_made;
-        uint64_t us = rests ? PAGE_REST * since_us(r, r->page_ns) : 0;
-        work_start(&r->work, us, on_slice);
-    } else if (r->kind == ROUND_HANDOVER && !r->more && r->n_missing == 0) {
-        late_check(r);
-    } else {
-        r->n_missing += r->more;
-        r->n_pending += r->more;
+}
+
+/* --- A round --- */
+
+static void run_round(struct round *r)
+{
+    round_begin(r);
+    walk_pages(r);
+    if (r->more) {
+        r->n_missing++;
+        r->n_pending++;
+    } else if (r->kind == ROUND_HANDOVER && r->n_missing == 0) {
+        r->n_missing = late_files_are_needed(r) || sweep_share(r) != 0;
+    }
+    if (!fiber_is_cancelled()) {
         round_end(r);
-    }
-}
-
-/* --- The next share --- */
-
-static void retry_share(struct round *r)
-{
-    r->share->due_ns[r->kind] = env_now_ns(r->copies->node->env) + RETRY_US * 1000ull;
-    work_start(&r->work, 0, on_slice);
-}
-
-static void on_caught_up(struct view_catch_up *catch_up, int status)
-{
-    struct round *r = catch_up->data;
-    r->n_running--;
-    r->running = false;
-    if (r->copies->stopping) {
-        copies_stop_when_done(r->copies);
-    } else if (status != 0 || r->share->hash != r->share_hash) {
-        retry_share(r);
-    } else {
-        round_begin(r);
     }
 }
 
 /* Only a view with all acknowledged parts can tell that a share is complete. A settled one was
  * reported as complete already, so an idle node needs no read barriers. */
-static void begin_next_share(struct round *r)
+static bool confirm_view(const struct round *r)
 {
-    struct copies *c = r->copies;
-    uint64_t now_ns = env_now_ns(c->node->env);
-    r->share = shares_next(c, r->kind);
+    if (r->kind != ROUND_HANDOVER && share_is_settled(r->share)) {
+        return true;
+    }
+    return await_catch_up(r->copies->node->views, VIEW_LIFECYCLE, r->share->view) == 0 &&
+           !fiber_is_cancelled() && r->share->hash == r->share_hash;
+}
+
+static void run_next_share(void *round)
+{
+    struct round *r = round;
+    struct env *env = r->copies->node->env;
+    const uint64_t now_ns = env_now_ns(env);
+    r->share = shares_next(r->copies, r->kind);
     if (r->share == NULL) {
         return; /* until round_hurry */
     }
     if (r->share->due_ns[r->kind] > now_ns) {
-        work_start(&r->work, (r->share->due_ns[r->kind] - now_ns) / 1000 + 1, on_slice);
+        routine_start(&r->routine, (r->share->due_ns[r->kind] - now_ns) / 1000 + 1);
         return;
     }
     r->share_hash = r->share->hash;
-    if (r->kind != ROUND_HANDOVER && share_is_settled(r->share)) {
-        round_begin(r);
-        return;
-    }
-    r->catch_up = (struct view_catch_up){.data = r};
-    if (views_catch_up_partition(c->node->views, VIEW_LIFECYCLE, r->share->view, &r->catch_up,
-                                 on_caught_up) != 0) {
-        retry_share(r);
-        return;
-    }
-    r->running = true;
-    r->n_running++;
-}
-
-static void on_slice(struct work *work)
-{
-    struct round *r = work->data;
-    if (!r->running) {
-        begin_next_share(r);
-    } else if (round_is_stale(r)) {
-        round_end(r);
+    if (confirm_view(r)) {
+        run_round(r);
     } else {
-        page_begin(r);
-        advance(r);
+        r->share->due_ns[r->kind] = env_now_ns(env) + RETRY_US * 1000ull;
     }
+    routine_start(&r->routine, 0);
 }
 
 void round_job_done(struct job *j)
@@ -283,31 +274,35 @@ void round_job_done(struct job *j)
     if (c->stopping) {
         copies_stop_when_done(c);
     } else {
-        advance(r);
+        fiber_signal_raise(&r->job_ended);
     }
 }
 
 int round_open(struct copies *c, struct round *r, enum round_kind kind)
 {
+    static const char *const names[] = {[ROUND_SCAN] = "scan of media",
+                                        [ROUND_SCRUB] = "scrub of media",
+                                        [ROUND_HANDOVER] = "handover of media"};
     r->copies = c;
     r->kind = kind;
     r->n_running_max = kind == ROUND_SCRUB ? 1 : SCAN_JOBS;
     r->read_pace.bytes_per_s = (uint64_t)c->config->media_scrub_mib_s << 20;
     list_init(&r->queue);
     list_init(&r->jobs);
-    if (work_init(c->node->env, &r->work) != 0) {
-        return WEIR_ENOMEM;
-    }
-    r->work.data = r;
-    return 0;
+    return routine_init(c->node->env, &r->routine, names[kind], run_next_share, r);
 }
 
 /* A running round ends after its page, as it started with other homes. */
 void round_hurry(struct round *r)
 {
-    if (!r->running) {
-        work_start(&r->work, 0, on_slice);
+    if (r->routine.fiber == NULL) {
+        routine_start(&r->routine, 0);
     }
+}
+
+static void on_closed(void *copies)
+{
+    copies_stop_when_done(copies);
 }
 
 void round_close(struct round *r)
@@ -315,7 +310,7 @@ void round_close(struct round *r)
     if (r->copies == NULL) {
         return;
     }
-    work_close(&r->work);
+    routine_close(&r->routine, on_closed, r->copies);
     drop_queue(r);
     LIST_FOREACH_SAFE(it, next, &r->jobs)
     {

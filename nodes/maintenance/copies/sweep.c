@@ -2,76 +2,28 @@
  * record names. That must be durable, because the partition's view is deleted next. */
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/grow.h"
 #include "nodes/maintenance/copies/copies_priv.h"
+#include "store/await.h"
 #include "views/recording/recording.h"
 
 #define PAGE 64
 
-static void erase_next(struct work *work);
-
-static void fail(struct round *r)
-{
-    r->n_missing++;
-    round_end(r);
-}
-
-/* --- Erasing --- */
-
-static void on_synced(struct env_io *io, int status)
-{
-    struct round *r = io->data;
-    r->n_running--;
-    if (r->copies->stopping) {
-        copies_stop_when_done(r->copies);
-    } else if (status != 0 && status != WEIR_ENOTFOUND) {
-        fail(r);
-    } else {
-        work_start(&r->work, 0, erase_next);
-    }
-}
-
-static void on_erased(struct store_erase *erase, int status)
-{
-    struct round *r = erase->data;
-    struct sweep *s = &r->copies->sweep;
-    s->sync = (struct env_io){.data = r};
-    if (status == 0) {
-        env_dir_sync_start(r->copies->node->env, s->parent, &s->sync, on_synced);
-    } else {
-        on_synced(&s->sync, status);
-    }
-}
-
-static void erase_next(struct work *work)
-{
-    struct round *r = work->data;
-    struct copies *c = r->copies;
-    struct sweep *s = &c->sweep;
-    char id[17];
-    if (s->n == 0 || round_is_stale(r)) {
-        round_end(r);
-        return;
-    }
-    (void)snprintf(id, sizeof(id), "%016" PRIx64, s->broadcasts[--s->n]);
-    s->erase.data = r;
-    if (store_erase_start(c->node->store, id, &s->erase, on_erased) != 0) {
-        fail(r);
-        return;
-    }
-    (void)snprintf(s->parent, sizeof(s->parent), "%s", s->erase.path);
-    *strrchr(s->parent, '/') = '\0';
-    r->n_running++;
-}
+struct sweep {
+    const struct round *round;
+    uint64_t *broadcasts;
+    size_t n, cap;
+};
 
 /* --- Listing --- */
 
 static int add(void *data, const char *channel, uint64_t broadcast)
 {
-    const struct round *r = data;
-    struct sweep *s = &r->copies->sweep;
+    struct sweep *s = data;
+    const struct round *r = s->round;
     if (homes_partition(r->copies->node->homes, channel) != r->share->partition) {
         return 0;
     }
@@ -96,28 +48,96 @@ static int add_deleted(void *data, const char *channel, uint64_t broadcast, bool
 }
 
 /* Deleted broadcasts come last, so that none is missed that is deleted meanwhile. */
-static void list_page(struct work *work)
+static int list_broadcasts(struct sweep *s)
 {
-    struct round *r = work->data;
-    struct sweep *s = &r->copies->sweep;
-    struct views *views = r->copies->node->views;
-    uint32_t view = r->share->view;
-    int rc = lifecycle_listed(views, &s->place, PAGE, add_listed, r);
-    if (s->place.partition != view) {
-        rc = recordings_edited(views, view, add, r);
-        rc = rc == 0 ? lifecycle_deleted(views, view, 0, add_deleted, r) : rc;
+    struct views *views = s->round->copies->node->views;
+    const uint32_t view = s->round->share->view;
+    struct lifecycle_place place = {.partition = view};
+    for (;;) {
+        int rc = fiber_sleep(0);
+        if (rc != 0) {
+            return rc;
+        }
+        rc = lifecycle_listed(views, &place, PAGE, add_listed, s);
+        if (rc < 0) {
+            return rc;
+        }
+        if (place.partition != view) {
+            break;
+        }
+        if (rc == 0) {
+            return 0;
+        }
     }
-    if (rc < 0) {
-        fail(r);
-    } else {
-        work_start(work, 0, rc == 0 ? erase_next : list_page);
+    const int rc = recordings_edited(views, view, add, s);
+    return rc != 0 ? rc : lifecycle_deleted(views, view, 0, add_deleted, s);
+}
+
+/* --- Erasing --- */
+
+/* One operation with its sync, so that a stop never leaves an erasure that is not durable. */
+struct erasure {
+    struct env *env;
+    struct store_wait wait;
+    struct store_erase erase;
+    struct env_io sync;
+    char parent[1024];
+};
+
+static void on_synced(struct env_io *io, int status)
+{
+    store_wait_on_done(io->data, status);
+}
+
+static void on_erased(struct store_erase *erase, int status)
+{
+    struct erasure *e = erase->data;
+    if (status != 0) {
+        store_wait_on_done(&e->wait, status);
+        return;
+    }
+    (void)snprintf(e->parent, sizeof(e->parent), "%s", erase->path);
+    *strrchr(e->parent, '/') = '\0';
+    env_dir_sync_start(e->env, e->parent, &e->sync, on_synced);
+}
+
+static int erase_folder(const struct node *node, uint64_t broadcast)
+{
+    struct erasure e = {.env = node->env, .erase.data = &e, .sync.data = &e.wait};
+    char id[17];
+    (void)snprintf(id, sizeof(id), "%016" PRIx64, broadcast);
+    if (store_wait_begin(&e.wait) != 0) {
+        return WEIR_ECLOSED;
+    }
+    const int rc = store_wait_end(&e.wait, store_erase_start(node->store, id, &e.erase, on_erased));
+    return rc == WEIR_ENOTFOUND ? 0 : rc;
+}
+
+static int list_and_erase(struct sweep *s)
+{
+    int rc = list_broadcasts(s);
+    if (rc != 0) {
+        return rc;
+    }
+    for (;;) {
+        rc = fiber_sleep(0);
+        if (rc != 0 || s->n == 0) {
+            return rc;
+        }
+        if (round_is_stale(s->round)) {
+            return WEIR_EUNAVAILABLE;
+        }
+        rc = erase_folder(s->round->copies->node, s->broadcasts[--s->n]);
+        if (rc != 0) {
+            return rc;
+        }
     }
 }
 
-void sweep_start(struct round *r)
+int sweep_share(struct round *r)
 {
-    struct sweep *s = &r->copies->sweep;
-    s->place = (struct lifecycle_place){.partition = r->share->view};
-    s->n = 0;
-    work_start(&r->work, 0, list_page);
+    struct sweep s = {.round = r};
+    const int rc = list_and_erase(&s);
+    free(s.broadcasts);
+    return rc;
 }

@@ -24,6 +24,11 @@ struct lifecycle_feed feed;
 struct copies *copies;
 static char dir[64];
 
+static bool runs_now(const struct round *r)
+{
+    return r->routine.fiber != NULL && r->routine.fiber == fiber_current();
+}
+
 /* The linker replaces env's function by this: the node's own timers fire at once, and timeouts
  * never hit a peer that answers, however slow the machine is. */
 bool scrubs;
@@ -33,15 +38,16 @@ uint64_t scan_rest_us;
 void __wrap_env_timer_start(struct env_timer *timer, uint64_t delay_us, env_timer_cb cb);
 void __wrap_env_timer_start(struct env_timer *timer, uint64_t delay_us, env_timer_cb cb)
 {
-    bool scan = copies != NULL && timer == &copies->scan.work.delay;
-    bool scrub = copies != NULL && timer == &copies->scrub.work.delay;
-    if (!scan && !scrub) {
+    bool scan = copies != NULL && timer == &copies->scan.routine.next_run.delay;
+    bool scrub = copies != NULL && timer == &copies->scrub.routine.next_run.delay;
+    bool is_page_rest = copies != NULL && runs_now(&copies->scan);
+    if (!scan && !scrub && !is_page_rest) {
         bool is_timeout = delay_us >= 100000;
         __real_env_timer_start(timer, is_timeout ? delay_us * 100 : delay_us, cb);
         return;
     }
     const struct round *r = scan ? &copies->scan : &copies->scrub;
-    if (!r->running && delay_us > 0) {
+    if ((scan || scrub) && r->share != NULL) {
         scan_rest_us = scan ? delay_us : scan_rest_us;
         r->share->due_ns[r->kind] = 0;
     }
@@ -62,7 +68,10 @@ int __wrap_views_catch_up_partition(struct views *views, enum view_topic topic, 
                                     struct view_catch_up *req, view_catch_up_cb cb)
 {
     static struct env_defer caught_up[ROUND_KINDS];
-    const struct round *r = req->data;
+    const struct round *r = runs_now(&copies->scan) ? &copies->scan : &copies->scrub;
+    if (runs_now(&copies->handover)) {
+        r = &copies->handover;
+    }
     (void)views;
     (void)topic;
     (void)partition;

@@ -322,7 +322,7 @@ static void members__a_change_seen_by_a_request_starts_a_scan(void **state)
     start();
     run_scans(2);
     env_timer_stop(&copies->timer);
-    work_stop(&copies->scan.work); /* as if the next scan was far away */
+    routine_stop(&copies->scan.routine); /* as if the next scan was far away */
     config.nodes[1].standing = CONFIG_NODE_GONE;
     homes_follow_members(node.homes);
     json_decref(ask("/internal/copies"));
@@ -335,7 +335,7 @@ static void status__request_for_unscanned_media_starts_a_scan(void **state)
     (void)state;
     start();
     run_scans(2);
-    work_stop(&copies->scan.work); /* as if the next scan was far away */
+    routine_stop(&copies->scan.routine); /* as if the next scan was far away */
     commit(0, "n1", "n2");
     char path[64];
     (void)snprintf(path, sizeof(path), "/internal/copies?offset=%lld", (long long)feed.next);

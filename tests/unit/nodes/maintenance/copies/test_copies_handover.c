@@ -133,7 +133,7 @@ static void commit_thumbnail(unsigned msn)
 /* True after at least one whole round, or when none is needed. It skips the rests. */
 static bool has_tried(unsigned since)
 {
-    if (!copies->handover.running && copies->shares[0].due_ns[ROUND_HANDOVER] != 0) {
+    if (copies->handover.routine.fiber == NULL && copies->shares[0].due_ns[ROUND_HANDOVER] != 0) {
         copies->shares[0].due_ns[ROUND_HANDOVER] = 0;
         round_hurry(&copies->handover);
     }

@@ -24,7 +24,7 @@ static void scan__recovers_from_every_failed_allocation(void **state)
     put(1, 0, 1); /* creates the folder */
     start();
     for (unsigned i = 1; i <= ALLOCATIONS; i++) {
-        RUN_UNTIL(!copies->scan.running && !copies->scrub.running);
+        RUN_UNTIL(copies->scan.routine.fiber == NULL && copies->scrub.routine.fiber == NULL);
         (void)remove_object(0);
         countdown = i;
         run_scans(1);
