@@ -1,7 +1,7 @@
 weir_layer(nodes/api
   DEPS base config proto log net store media media/input clients/log views nodes/upstream nodes/homes nodes/shared
   PKGS jansson libsodium libcurl libprotobuf-c sqlite3 openssl)
-include(notify/texts.cmake)
+include(mail/texts.cmake)
 
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS openapi/answers.shapes)
 file(READ openapi/answers.shapes hex HEX)

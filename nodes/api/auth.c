@@ -5,10 +5,10 @@
  * a token is valid on every node once it was issued, and invalid once it was revoked. */
 #include <string.h>
 
-#include "nodes/api/channels/audience.h"
+#include "nodes/api/audiences/audience.h"
 #include "nodes/api/limits.h"
-#include "nodes/api/moderation/shared_bans.h"
-#include "nodes/api/moderation/staff.h"
+#include "nodes/api/shared_bans.h"
+#include "nodes/api/staff/staff.h"
 #include "nodes/api/request.h"
 #include "nodes/services/forwarding/private_guard.h"
 #include "nodes/services/relays/relays.h"

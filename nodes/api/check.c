@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "nodes/api/notify/mail_server.h"
-#include "nodes/api/notify/mailer.h"
+#include "nodes/api/mail/mail_server.h"
+#include "nodes/api/mail/mailer.h"
 #include "nodes/api/payments/payments.h"
 #include "nodes/api/sso/provider.h"
 

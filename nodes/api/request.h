@@ -75,7 +75,7 @@ struct api_request {
 
     struct metric *const *counters; /* by outcome; not NULL: the answer is counted there */
 
-    struct shared_bans *shared_bans;       /* moderation/shared_bans.h */
+    struct shared_bans *shared_bans;       /* shared_bans.h */
     bool over_limit;                       /* of a tolerant request (limits.h) */
     struct task *task;                     /* jobs.h; NULL: it has a client */
     const struct api_home_step *home_step; /* homes.h; NULL: no call has started it */

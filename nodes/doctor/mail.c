@@ -2,8 +2,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "nodes/api/notify/delivery.h"
-#include "nodes/api/notify/mail_server.h"
+#include "nodes/api/mail/delivery.h"
+#include "nodes/api/mail/mail_server.h"
 #include "nodes/doctor/request.h"
 
 static struct transfer *test_mail(const struct doctor *d)

@@ -8,7 +8,7 @@ import { TEXTS, compare, languageNames, readMessages } from '../tools/texts/cata
 import { compileLanguage } from '../tools/texts/compile.mjs';
 import { load } from './load.mjs';
 
-const MAILS = fileURLToPath(new URL('../../../nodes/api/notify/texts', import.meta.url));
+const MAILS = fileURLToPath(new URL('../../../nodes/api/mail/texts', import.meta.url));
 const { grammarOf } = await load('text/grammar.ts');
 
 /** The texts of a language, from ARB files by their paths. */

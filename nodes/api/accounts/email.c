@@ -8,7 +8,7 @@
 #include "nodes/api/accounts/mailboxes.h"
 #include "nodes/api/accounts/password.h"
 #include "nodes/api/accounts/session.h"
-#include "nodes/api/notify/mailer.h"
+#include "nodes/api/mail/mailer.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/site/shown_name.h"
 

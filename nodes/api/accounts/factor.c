@@ -13,7 +13,7 @@
 #include "nodes/api/accounts/session.h"
 #include "nodes/api/field_error.h"
 #include "nodes/api/limits.h"
-#include "nodes/api/moderation/staff.h"
+#include "nodes/api/staff/staff.h"
 #include "nodes/runtime/json/build.h"
 
 #define STEPS_AROUND   1 /* clocks of phones differ */
@@ -176,8 +176,10 @@ static void store_with_recovery(struct api_request *req, const Weir__PrivateFact
         code[RECOVERY_LEN] = '\0';
         seal_code(&req->api->seal, "recovery", code, hashes[i]);
         list[i] = hashes[i];
-        (void)json_array_append_new(codes,
-                                    json_sprintf("%.4s-%.4s-%.4s", code, code + 4, code + 8));
+        if (json_array_append_new(codes,
+                                    json_sprintf("%.4s-%.4s-%.4s", code, code + 4, code + 8)) != 0) {
+(void)api_check(req, WEIR_ENOMEM, "codes");return;
+}
     }
     f.confirmed = true;
     f.recovery = list;

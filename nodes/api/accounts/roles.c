@@ -2,9 +2,9 @@
 #include <string.h>
 
 #include "nodes/api/limits.h"
-#include "nodes/api/moderation/staff.h"
+#include "nodes/api/staff/staff.h"
 #include "nodes/api/request.h"
-#include "nodes/api/sso/rights.h"
+#include "nodes/api/grants/rights.h"
 #include "nodes/runtime/json/build.h"
 
 static int list_role(void *data, const struct account_role_entry *e)

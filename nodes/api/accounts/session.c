@@ -10,7 +10,7 @@
 #include "nodes/api/accounts/mailboxes.h"
 #include "nodes/api/accounts/password.h"
 #include "nodes/api/accounts/tokens.h"
-#include "nodes/api/sso/grant.h"
+#include "nodes/api/grants/grant.h"
 #include "nodes/runtime/cookie.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/site/secrets/pass.h"
@@ -161,7 +161,7 @@ static json_t *add_pass(struct api_request *req, json_t *answer, const char *tok
                         .replaces_cookie = replaces_cookie};
     (void)snprintf(pass.token, sizeof(pass.token), "%s", token);
     if (api_check(req, pass_write(req->node->config, &pass, text) ? 0 : WEIR_ENOMEM, "pass")) {
-        (void)json_object_set_new(answer, "pass", json_string(text));
+        answer = json_with_field(answer, "pass", json_string(text));
     }
     return answer;
 }
@@ -171,7 +171,7 @@ static void reply_started(struct api_request *req, int status, json_t *fields, c
     json_t *answer = JSON_OBJECT(JSON_TEXT("user", req->user.name),
                                  JSON_TEXT("display_name", req->user.display_name));
     if (fields != NULL) {
-        (void)json_object_update(answer, fields);
+        answer = json_with_fields(answer, json_incref(fields));
     }
     if (status != 303 && api_is_from_elsewhere(req)) { /* the browser would drop a cookie */
         api_reply(req, status, add_pass(req, answer, token, true));

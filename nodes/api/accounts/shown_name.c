@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "nodes/api/limits.h"
-#include "nodes/api/moderation/staff.h"
+#include "nodes/api/staff/staff.h"
 #include "nodes/runtime/json/build.h"
 
 /* Another node may just have stored it. */

@@ -3,8 +3,8 @@
 
 #include "media/image/artwork.h"
 #include "media/image/logo.h"
-#include "nodes/api/channels/conversion.h"
-#include "nodes/api/channels/picture_reply.h"
+#include "nodes/api/pictures/conversion.h"
+#include "nodes/api/pictures/picture_reply.h"
 #include "nodes/api/request.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/site/branding.h"

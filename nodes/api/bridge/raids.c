@@ -11,7 +11,7 @@
 #include "nodes/api/bridge/position.h"
 #include "nodes/api/bridge/source.h"
 #include "nodes/api/homes.h"
-#include "nodes/api/moderation/shared_bans.h"
+#include "nodes/api/shared_bans.h"
 #include "nodes/homes/homes.h"
 #include "nodes/runtime/json/build.h"
 #include "views/outbox.h"

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/fiber/fiber.h"
-#include "nodes/api/moderation/shared_bans.h"
+#include "nodes/api/shared_bans.h"
 #include "nodes/runtime/json/build.h"
 
 struct screening {

@@ -7,9 +7,9 @@
 #include "base/text/strbuf.h"
 #include "media/text/caption_file.h"
 #include "nodes/api/captions/captions.h"
-#include "nodes/api/channels/conversion.h"
+#include "nodes/api/pictures/conversion.h"
 #include "nodes/api/limits.h"
-#include "nodes/api/recordings/budget.h"
+#include "nodes/api/budget/budget.h"
 #include "nodes/runtime/json/build.h"
 
 #define SAMPLE_BYTES_ENOUGH 16
@@ -110,7 +110,7 @@ static json_t *faults_json(const struct caption_faults *faults)
         json_t *item =
             JSON_OBJECT(JSON_INT("line", faults->listed[i].line), JSON_TEXT("reason", text->reason),
                         JSON_TEXT("message", text->message));
-        (void)json_array_append_new(list, item);
+        list = json_with_element(list, item);
     }
     return JSON_OBJECT(JSON_INT("invalid", faults->n), JSON_TAKE("skipped_lines", list));
 }
@@ -141,7 +141,7 @@ static void reply_stored(struct api_request *req, const struct track_upload *u)
                     JSON_INT("cues", req->detail), JSON_INT("skipped", u->n_cues - req->detail),
                     JSON_TEXT_IF_ANY("sample", is_unicode ? NULL : sample_of(u->report.list)));
     if (u->report.faults.n > 0) {
-        (void)json_object_update_new(json, faults_json(&u->report.faults));
+        json = json_with_fields(json, faults_json(&u->report.faults));
     }
     api_reply(req, 200, json);
 }

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "nodes/api/captions/captions.h"
-#include "nodes/api/recordings/budget.h"
+#include "nodes/api/budget/budget.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/services/journal/published.h"
 #include "views/lifecycle/journal.h"
@@ -55,7 +55,9 @@ static const char *read_id(struct api_request *req)
     const json_t *given = json_object_get(req->body, "id");
     if (json_is_integer(given)) {
         json_t *text = json_sprintf("%" JSON_INTEGER_FORMAT, json_integer_value(given));
-        (void)json_object_set_new(req->body, "id", text);
+        if (json_object_set_new(req->body, "id", text) != 0) {
+(void)api_check(req, WEIR_ENOMEM, "id");
+}
     }
     return api_text(req, "id");
 }

@@ -6,7 +6,7 @@
 #include "nodes/api/channels/look.h"
 #include "nodes/api/field_error.h"
 #include "nodes/api/limits.h"
-#include "nodes/api/moderation/staff.h"
+#include "nodes/api/staff/staff.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/site/channel_look.h"
 #include "views/accounts/addresses.h"

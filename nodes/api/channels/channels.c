@@ -3,18 +3,18 @@
 
 #include <string.h>
 
-#include "nodes/api/accounts/owned.h"
+#include "nodes/api/ownership/owned.h"
 #include "nodes/api/accounts/reserved.h"
-#include "nodes/api/channels/audience.h"
+#include "nodes/api/audiences/audience.h"
 #include "nodes/api/channels/listing.h"
 #include "nodes/api/channels/pull.h"
 #include "nodes/api/encoder_urls.h"
 #include "nodes/api/field_error.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/list.h"
-#include "nodes/api/moderation/staff.h"
+#include "nodes/api/staff/staff.h"
 #include "nodes/api/payments/payments.h"
-#include "nodes/api/sso/grant.h"
+#include "nodes/api/grants/grant.h"
 #include "nodes/api/webhooks/webhooks.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/services/admission/guard.h"
@@ -28,7 +28,7 @@ json_t *channel_json(const struct account_channel *ch)
 {
     json_t *tags = json_array();
     for (uint32_t i = 0; i < ch->n_tags; i++) {
-        json_array_append_new(tags, json_string(ch->tags[i]));
+        tags = json_with_element(tags, json_string(ch->tags[i]));
     }
     return JSON_OBJECT(JSON_TEXT("name", ch->name), JSON_TEXT("owner", ch->owner),
                        JSON_TEXT("title", ch->title), JSON_TEXT("category", ch->category),
@@ -302,11 +302,12 @@ void channels_in_use(struct api_request *req, json_t *list)
 
 /* Public details of a channel. */
 /* The page of one video needs only the channel's names and images. */
-static void hide_texts(json_t *channel)
+static json_t *hide_texts(json_t *channel)
 {
-    channel_hide_title(channel);
-    (void)json_object_set_new(channel, "description", json_string(""));
-    (void)json_object_set_new(json_object_get(channel, "settings"), "chat_rules", json_string(""));
+    channel = channel_hide_title(channel);
+    channel = json_with_field(channel, "description", json_string(""));
+    channel = json_unless_failed(channel, json_object_set_new(json_object_get(channel, "settings"), "chat_rules", json_string("")));
+    return channel;
 }
 
 static void get_channel(struct api_request *req)
@@ -320,19 +321,17 @@ static void get_channel(struct api_request *req)
     int owner_rc = accounts_user(req->views, ch.owner, &req->user);
     (void)follows_count(req->views, FOLLOWS_OF_CHANNEL, ch.name, &followers);
     json_t *json = channel_json(&ch);
-    (void)json_object_update_new(
-        json,
-        JSON_OBJECT(
+    json = json_with_fields(json, JSON_OBJECT(
             JSON_TEXT("owner_display_name", owner_rc == 0 ? req->user.display_name : ch.owner),
             JSON_FLAG("closed", accounts_channel_state(req->views, &ch) == ACCOUNT_CLOSED),
             JSON_INT("subscribers", subscribers), JSON_INT("followers", followers),
             JSON_TAKE("settings", channel_settings_json(req->node, ch.name, true))));
-    channel_look_add(req->node, &ch, json);
+    json = channel_look_add(req->node, &ch, json);
     uint64_t linked = 0;
     if (req->ex != NULL && watch_is_confined(req->node, req->ex, req->name, &linked)) {
-        hide_texts(json);
+        json = hide_texts(json);
     } else if (!channel_admits_to_live(req)) {
-        channel_hide_title(json);
+        json = channel_hide_title(json);
     }
     api_reply_query(req, rc, "channel", json);
 }

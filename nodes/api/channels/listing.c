@@ -7,7 +7,8 @@
 #include <strings.h>
 #include <sys/param.h>
 
-#include "nodes/api/channels/audience.h"
+#include "net/json/grow.h"
+#include "nodes/api/audiences/audience.h"
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/list.h"
 #include "nodes/api/search/search.h"
@@ -61,15 +62,14 @@ static int list_channel(void *data, const struct account_channel *ch)
     }
     json_t *json = channel_json(ch);
     if (is_public(l) && !watch_broadcast_is_open(l->views, ch->name, WATCH_LIVE)) {
-        channel_hide_title(json);
+        json = channel_hide_title(json);
     }
     if (!l->shared) { /* that answer outlasts a change of the name */
-        shown_name_add(l->views, ch->owner, json, "owner_shown_name");
-        channel_identity_add(l->views, ch->name, json);
+        json = shown_name_add(l->views, ch->owner, json, "owner_shown_name");
+        json = channel_identity_add(l->views, ch->name, json);
     }
     if (!is_public(l)) {
-        (void)json_object_set_new(json, "state",
-                                  json_string(accounts_channel_word(l->views, ch->name)));
+        json = json_with_field(json, "state", json_string(accounts_channel_word(l->views, ch->name)));
     }
     return api_list_add(l, json, ch->name);
 }

@@ -4,7 +4,7 @@
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/encoder_urls.h"
 #include "nodes/api/limits.h"
-#include "nodes/api/moderation/staff.h"
+#include "nodes/api/staff/staff.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/services/encoders/refusal.h"
 #include "nodes/site/channel_look.h"
@@ -23,7 +23,7 @@ static json_t *fields_json(const struct api_request *req)
     json_t *fields = json_array();
     for (const struct channel_setting *s = channel_settings; s->name != NULL; s++) {
         if (s->own_record == 0 && !s->has_own_form && api_has_right(req, s->right)) {
-            (void)json_array_append_new(fields, JSON_OBJECT(JSON_TEXT("name", s->name),
+            fields = json_with_element(fields, JSON_OBJECT(JSON_TEXT("name", s->name),
                                                             JSON_TEXT("type", types[s->type]),
                                                             JSON_INT("max", s->characters_max)));
         }

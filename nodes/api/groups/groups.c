@@ -7,7 +7,7 @@
 #include "nodes/api/field_error.h"
 #include "nodes/api/groups/invitations.h"
 #include "nodes/api/limits.h"
-#include "nodes/api/moderation/staff.h"
+#include "nodes/api/staff/staff.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/site/gate/text.h"
 #include "views/text.h"

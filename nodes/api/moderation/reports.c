@@ -7,8 +7,8 @@
 #include "nodes/api/homes.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/list.h"
-#include "nodes/api/moderation/report_store.h"
-#include "nodes/api/moderation/staff.h"
+#include "nodes/api/staff/report_store.h"
+#include "nodes/api/staff/staff.h"
 #include "nodes/api/webhooks/webhooks.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/site/audience/right.h"
@@ -193,28 +193,25 @@ static json_t *report_json(const struct report *r)
                             JSON_TEXT("user", r->user), JSON_TEXT("text", r->text),
                             JSON_TEXT("reason", r->reason), JSON_TAKE("by", json_array()),
                             JSON_INT("count", 0), JSON_INT("created_ms", r->created_ms));
-    (void)json_object_set_new(o, "offset",
-                              r->offset == REPORT_NONE ? json_null() : json_integer(r->offset));
-    (void)json_object_set_new(o, "reasons", json_array());
+    o = json_with_field(o, "offset", r->offset == REPORT_NONE ? json_null() : json_integer(r->offset));
+    o = json_with_field(o, "reasons", json_array());
     if (r->broadcast != 0) {
-        (void)json_object_set_new(o, "broadcast", json_sprintf("%016" PRIx64, r->broadcast));
+        o = json_with_field(o, "broadcast", json_sprintf("%016" PRIx64, r->broadcast));
     }
     if (r->clip != 0) {
-        (void)json_object_set_new(o, "clip", json_sprintf("%016" PRIx64, r->clip));
+        o = json_with_field(o, "clip", json_sprintf("%016" PRIx64, r->clip));
     }
     return o;
 }
 
-static void add_reason(json_t *reasons, const char *reason)
+static int add_reason(json_t *reasons, const char *reason)
 {
     for (size_t i = 0; i < json_array_size(reasons); i++) {
         if (strcmp(json_string_value(json_array_get(reasons, i)), reason) == 0) {
-            return;
+return 0;
         }
     }
-    if (json_array_size(reasons) < REASONS_MAX) {
-        (void)json_array_append_new(reasons, json_string(reason));
-    }
+    return json_array_size(reasons) < REASONS_MAX ? api_add_name(reasons, reason) : 0;
 }
 
 /* The first report has the reason and the time. */
@@ -235,14 +232,16 @@ static int join(void *data, const Weir__PrivateRecord *record)
             return WEIR_ENOMEM;
         }
     }
-    add_reason(json_object_get(o, "reasons"), r.reason);
+    if (add_reason(json_object_get(o, "reasons"), r.reason) != 0) {
+return WEIR_ENOMEM;
+}
     json_t *count = json_object_get(o, "count");
     (void)json_integer_set(count, json_integer_value(count) + 1);
     if (r.created_ms < json_integer_value(json_object_get(o, "created_ms"))) {
         (void)json_object_set_new(o, "created_ms", json_integer(r.created_ms));
         (void)json_object_set_new(o, "reason", json_string(r.reason));
     }
-    return r.by[0] == '\0' ? 0 : json_array_append_new(json_object_get(o, "by"), json_string(r.by));
+    return r.by[0] == '\0' ? 0 : api_add_name(json_object_get(o, "by"), r.by);
 }
 
 static int by_time(const void *a, const void *b)

@@ -1,6 +1,6 @@
 #include <stdlib.h>
 
-#include "nodes/api/notify/mailer.h"
+#include "nodes/api/mail/mailer.h"
 #include "nodes/api/notify/notifier.h"
 #include "nodes/api/subject.h"
 

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "nodes/api/homes.h"
-#include "nodes/api/moderation/staff.h"
+#include "nodes/api/staff/staff.h"
 #include "nodes/api/payments/purchase.h"
 #include "nodes/runtime/json/build.h"
 #include "views/ledger/newest.h"

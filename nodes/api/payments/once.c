@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "nodes/api/moderation/shared_bans.h"
+#include "nodes/api/shared_bans.h"
 #include "nodes/api/payments/payments.h"
 #include "nodes/runtime/json/build.h"
 #include "proto/chat.pb-c.h"

@@ -8,7 +8,7 @@
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/channels/encoder_hold.h"
 #include "nodes/api/limits.h"
-#include "nodes/api/moderation/staff.h"
+#include "nodes/api/staff/staff.h"
 #include "nodes/api/recordings/editing.h"
 #include "nodes/api/request.h"
 #include "nodes/runtime/json/build.h"
@@ -190,9 +190,9 @@ static void delete_broadcast(struct api_request *req)
     json_t *response = JSON_OBJECT(JSON_TEXT("channel", req->name), JSON_TEXT("deleted", req->id),
                                    JSON_TAKE("purge", recording_purge_json(req->name, id)));
     if (keeps_reruns) {
-        (void)json_object_set_new(response, "kept_reruns", json_true());
+        response = json_with_field(response, "kept_reruns", json_true());
     } else {
-        (void)recording_add_copies(response, req->views, req->name, &r.broadcast);
+        response = recording_add_copies(response, req->views, req->name, &r.broadcast);
     }
     api_prepare(req, 200, response);
     staff_start_record(req, "remove_broadcast", "", req->name, req->id);

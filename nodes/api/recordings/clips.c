@@ -3,10 +3,10 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "nodes/api/channels/audience.h"
+#include "nodes/api/audiences/audience.h"
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/homes.h"
-#include "nodes/api/moderation/staff.h"
+#include "nodes/api/staff/staff.h"
 #include "nodes/api/recordings/editing.h"
 #include "nodes/runtime/channel_owner.h"
 #include "nodes/runtime/json/build.h"

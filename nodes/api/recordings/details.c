@@ -6,7 +6,7 @@
 #include <time.h>
 
 #include "nodes/api/limits.h"
-#include "nodes/api/recordings/budget.h"
+#include "nodes/api/budget/budget.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/services/video/broadcast_json.h"
 #include "nodes/services/video/recording_json.h"

@@ -2,7 +2,7 @@
 #include <inttypes.h>
 
 #include "nodes/api/homes.h"
-#include "nodes/api/recordings/budget.h"
+#include "nodes/api/budget/budget.h"
 #include "nodes/api/recordings/editing.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/site/site_limits.h"

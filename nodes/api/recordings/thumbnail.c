@@ -2,7 +2,7 @@
  * is erased. So the fold knows at a deletion whether a job must erase one. */
 #include "nodes/services/video/thumbnail.h"
 
-#include "nodes/api/channels/conversion.h"
+#include "nodes/api/pictures/conversion.h"
 #include "nodes/api/jobs.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/recordings/details.h"

@@ -8,7 +8,7 @@
 #include "nodes/api/homes.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/list.h"
-#include "nodes/api/moderation/staff.h"
+#include "nodes/api/staff/staff.h"
 #include "nodes/api/recordings/bulk.h"
 #include "nodes/api/recordings/editing.h"
 #include "nodes/runtime/json/build.h"
@@ -42,13 +42,12 @@ json_t *editing_trashed_json(struct views *views, const char *channel,
         JSON_FLAG("by_staff", b->trash.by_staff));
     const int64_t date_ms = recording_date_ms(views, channel, b->id);
     if (date_ms != 0) {
-        (void)json_object_set_new(json, "date_ms", json_integer(date_ms));
+        json = json_with_field(json, "date_ms", json_integer(date_ms));
     }
     struct account_audience a;
     if (accounts_broadcast_audience(views, channel, b->id, b->started_ms, &a) == 0 &&
         a.level != AUDIENCE_PUBLIC) {
-        (void)json_object_update_new(
-            json, JSON_OBJECT(JSON_TEXT("audience", audience_level_names[a.level]),
+        json = json_with_fields(json, JSON_OBJECT(JSON_TEXT("audience", audience_level_names[a.level]),
                               JSON_FLAG("draft", accounts_is_draft(views, channel, b->id, &a))));
     }
     return json;
@@ -87,7 +86,7 @@ static bool submit(struct api_request *req, Weir__BroadcastTrash *m, uint64_t ac
 static json_t *trashed_answer(struct api_request *req, const struct lifecycle_broadcast *b)
 {
     json_t *answer = editing_trashed_json(req->views, req->name, b);
-    (void)json_object_set_new(answer, "purge", recording_purge_json(req->name, b->id));
+    answer = json_with_field(answer, "purge", recording_purge_json(req->name, b->id));
     return recording_add_copies(answer, req->views, req->name, b);
 }
 

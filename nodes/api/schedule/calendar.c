@@ -5,7 +5,7 @@
 #include <sys/param.h>
 
 #include "nodes/api/accounts/session.h"
-#include "nodes/api/channels/audience.h"
+#include "nodes/api/audiences/audience.h"
 #include "nodes/api/schedule/audience.h"
 #include "nodes/api/schedule/feed_code.h"
 #include "nodes/api/schedule/ical.h"

@@ -6,8 +6,8 @@
 #include <time.h>
 
 #include "nodes/api/accounts/language.h"
-#include "nodes/api/notify/mail_brand.h"
-#include "nodes/api/notify/mail_words.h"
+#include "nodes/api/mail/mail_brand.h"
+#include "nodes/api/mail/mail_words.h"
 #include "nodes/api/notify/notifier.h"
 #include "nodes/api/notify/user.h"
 #include "nodes/api/schedule/reminders.h"

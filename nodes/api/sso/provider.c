@@ -6,7 +6,7 @@
 
 #include "base/text/url.h"
 #include "net/transfer.h"
-#include "nodes/api/sso/rules.h"
+#include "nodes/api/grants/rules.h"
 
 #define METADATA_MS    3600000
 #define METADATA_PLACE "/.well-known/openid-configuration"

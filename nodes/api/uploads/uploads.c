@@ -10,7 +10,7 @@
 #include "base/text/strbuf.h"
 #include "net/http/preflight.h"
 #include "nodes/api/limits.h"
-#include "nodes/api/recordings/budget.h"
+#include "nodes/api/budget/budget.h"
 #include "nodes/api/subject.h"
 #include "nodes/api/uploads/download.h"
 #include "nodes/api/uploads/json.h"

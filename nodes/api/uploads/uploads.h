@@ -4,7 +4,7 @@
 
 #include "nodes/api/request.h"
 
-/* For the channel req->name, as in nodes/api/accounts/owned.h. */
+/* For the channel req->name, as in nodes/api/ownership/owned.h. */
 json_t *uploads_export(struct api_request *req);
 bool uploads_erase(struct api_request *req);
 

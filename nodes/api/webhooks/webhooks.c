@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "net/transfer.h"
-#include "nodes/api/moderation/report_store.h"
+#include "nodes/api/staff/report_store.h"
 #include "nodes/api/subject.h"
 #include "nodes/api/webhooks/collector.h"
 #include "nodes/api/webhooks/sender.h"

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "nodes/api/channels/boundary.h"
+#include "nodes/api/audiences/boundary.h"
 
 #define ASKED_MS 100000
 

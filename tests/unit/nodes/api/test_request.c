@@ -4,12 +4,12 @@
 #include <string.h>
 
 #include "base/text/strbuf.h"
-#include "nodes/api/accounts/owned.h"
+#include "nodes/api/ownership/owned.h"
 #include "nodes/api/homes.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/list.h"
 #include "nodes/api/lock.h"
-#include "nodes/api/moderation/report_store.h"
+#include "nodes/api/staff/report_store.h"
 #include "nodes/api/request.h"
 #include "nodes/api/slices.h"
 #include "nodes/homes/homes.h"

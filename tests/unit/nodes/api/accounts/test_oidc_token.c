@@ -8,7 +8,7 @@
 #include <cmocka.h>
 #include <sodium.h>
 
-#include "nodes/api/accounts/oidc.h"
+#include "nodes/api/sso/oidc.h"
 
 #define NOW_S 1700000000
 

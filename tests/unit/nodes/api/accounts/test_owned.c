@@ -5,7 +5,7 @@
 #include "../api_node.h"
 #include "erasure_cases.h"
 #include "nodes/api/accounts/mailboxes.h"
-#include "nodes/api/accounts/owned.h"
+#include "nodes/api/ownership/owned.h"
 #include "script.h"
 #include "views/chat/tables.h"
 #include "views/erasure/erasure.h"

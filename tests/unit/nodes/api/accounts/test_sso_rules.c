@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "nodes/api/sso/rules.h"
+#include "nodes/api/grants/rules.h"
 
 static void rules__keep_the_signs_of_values_and_names(void **state)
 {

@@ -5,7 +5,7 @@
 
 #include <cmocka.h>
 
-#include "nodes/api/notify/mail_server.h"
+#include "nodes/api/mail/mail_server.h"
 
 static void mail_server__takes_a_login_as_people_type_it(void **state)
 {
