@@ -74,8 +74,11 @@ static void drop_headers(struct transfer *t)
     t->headers = NULL;
 }
 
-static void transfer_free(struct transfer *t)
+void transfer_free(struct transfer *t)
 {
+    if (t == NULL) {
+        return;
+    }
     drop_headers(t);
     curl_slist_free_all(t->recipients);
     if (t->body.data != NULL) {

@@ -109,6 +109,8 @@ struct transfer {
 
 /* NULL: out of memory. transfer_start always frees it. */
 struct transfer *transfer_new(struct transfer_lane *lane, size_t context_size);
+/* Instead of transfer_start. May be NULL. */
+void transfer_free(struct transfer *transfer);
 /* "Name: value". A header with a line break makes the transfer fail. */
 void transfer_header(struct transfer *transfer, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));

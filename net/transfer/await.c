@@ -21,12 +21,16 @@ int transfer_await(struct transfer *transfer,
                    void (*inspect)(void *data, struct transfer *transfer), void *data)
 {
     struct awaited awaited = {.inspect = inspect, .data = data};
+    if (fiber_is_cancelled()) {
+        transfer_free(transfer);
+        return WEIR_ECLOSED;
+    }
     if (transfer != NULL) {
         transfer->data = &awaited;
     }
     const int rc = transfer_start(transfer, on_ended);
     if (rc != 0) {
-        return fiber_is_cancelled() ? WEIR_ECLOSED : rc;
+        return rc;
     }
     (void)fiber_signal_await(&awaited.ended, "transfer");
     if (!awaited.has_ended) {
