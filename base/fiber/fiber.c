@@ -253,3 +253,8 @@ bool fiber_is_cancelled(void)
     assert(current != NULL);
     return current->is_cancelled;
 }
+
+bool fiber_was_cancelled(const struct fiber *f)
+{
+    return f->is_cancelled;
+}

@@ -65,6 +65,8 @@ int fiber_pace(void);
 void fiber_cancel(struct fiber *fiber);
 /* Of the current fiber. */
 bool fiber_is_cancelled(void);
+/* Of another one, which may still wait for an operation. */
+bool fiber_was_cancelled(const struct fiber *fiber);
 /* The `what` of its wait. NULL: it runs. */
 const char *fiber_waits_for(const struct fiber *fiber);
 

@@ -132,6 +132,14 @@ static void send_to(struct walk *w, const struct lifecycle_channel *live, struct
     }
 }
 
+static void cancel_transfers(struct walk *w)
+{
+    for (struct recipient *r = w->open; r < w->open + OPEN_MAX; r++) {
+        transfer_cancel(r->transfer);
+        r->transfer = NULL;
+    }
+}
+
 static int visit(void *data, const Weir__PrivateRecord *record)
 {
     struct walk *w = data;
@@ -259,6 +267,10 @@ static void send_while_possible(void *walk)
     struct walk *w = walk;
     bool has_advanced = false;
     do {
+        if (fiber_was_cancelled(w->writer)) { /* it still waits for a record */
+            cancel_transfers(w);
+            return;
+        }
         has_advanced = advance(w);
         if (!w->is_writing) {
             fiber_wake(w->writer);
@@ -399,9 +411,7 @@ static int notify_all(struct walk *w)
     routine_start(&w->sender, 0);
     rc = write_until_complete(w);
     routine_close(&w->sender, NULL, NULL);
-    for (struct recipient *r = w->open; r < w->open + OPEN_MAX; r++) {
-        transfer_cancel(r->transfer);
-    }
+    cancel_transfers(w);
     log_info("notified", "channel=%s broadcast=%016" PRIx64 " sent=%u postponed=%u end=%s",
              t->channel, t->id, w->n_sent, w->n_postponed, w->is_complete ? "complete" : "early");
     return rc;
