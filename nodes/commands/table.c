@@ -3,6 +3,7 @@
 #include "nodes/commands/domain/commands.h"
 
 #include "clients/cli/recording/upload.h"
+#include "clients/cli/tasks.h"
 #include "nodes/commands/cluster/locate.h"
 #include "nodes/commands/views/views.h"
 
@@ -15,6 +16,7 @@ const struct cli_group cli_groups[] = {
     {"access", "users of the log, their rights and quotas", cli_access_commands},
     {"cluster", "nodes, leaders and replicas", cli_cluster_commands},
     {"relays", "machines that serve viewers, and their tokens", cli_relays_commands},
+    {"tasks", "running and queued work, and what it waits for", CLI_ONLY(cli_tasks_command)},
     {"chat", "read and write a chat room", CLI_ONLY(cli_chat_command)},
     {"user", "users and their tokens", cli_user_commands},
     {"group", "groups of users, and invitation links", cli_user_group_commands},

@@ -46,6 +46,8 @@
 #include "nodes/relay/cores/supervisor.h"
 #include "nodes/runtime/calls/calls.h"
 #include "nodes/runtime/endpoint.h"
+#include "nodes/runtime/task_listing.h"
+#include "nodes/runtime/task_metrics.h"
 #include "nodes/services/forwarding/forward.h"
 #include "nodes/services/health/condition.h"
 #include "nodes/services/relays/relays.h"
@@ -143,6 +145,7 @@ static void on_metrics(void *data, struct http_exchange *ex)
     if (p->processes != NULL) {
         supervisor_respond_metrics(p->processes, ex);
     } else {
+        task_metrics_update(&p->node);
         metrics_page_respond(ex, p->node.relays);
     }
 }
@@ -228,6 +231,7 @@ static int http_start(struct process *p, struct error *err)
     rv = rv == 0 ? invitations_start(&p->node, &p->invitations, err) : rv;
     settings_serve(&p->node);
     keyring_serve(&p->node);
+    task_listing_serve(&p->node);
     return rv == 0 ? probes_route(&p->node, err) : rv;
 }
 
@@ -397,6 +401,7 @@ static void on_hangup(void *data, int signum)
 static void render_metrics(void *data, struct bytes *out)
 {
     const struct process *p = data;
+    task_metrics_update(&p->node);
     metrics_page_render(out);
     if (p->node.relays != NULL) {
         relays_render_metrics(p->node.relays, out);

@@ -1,4 +1,9 @@
-/* Shared by task_queue.c, which runs tasks, and task_order.c, which chooses the next one. */
+/* What these files share.
+ *
+ *   task_queue.c    runs tasks
+ *   task_order.c    chooses the next one
+ *   task_listing.c  describes them for operators
+ *   task_metrics.c  counts them */
 #ifndef NODES_RUNTIME_TASK_PRIV_H
 #define NODES_RUNTIME_TASK_PRIV_H
 
@@ -6,7 +11,10 @@
 #include "nodes/homes/homes.h"
 #include "nodes/runtime/task_queue.h"
 
+#define TASK_PHASES (TASK_REPORTING + 1)
+
 struct task_queue {
+    struct list link; /* in task_queues */
     const struct node *node;
     const struct task_work *work;
     void *owner;
@@ -26,6 +34,18 @@ struct task_queue {
     void *freed_data;
 };
 
+/* Of all nodes on this thread. */
+struct list *task_queues(void);
+const char *task_phase_name(enum task_phase phase);
+/* It was only offered so far, and there may be nothing to do. */
+static inline bool task_is_unchecked(const struct task *t)
+{
+    return t->phase == TASK_WAITING && t->reason == NULL;
+}
+/* Since it was last done. */
+uint32_t task_failures(const struct task *t);
+/* Negative: it is overdue. */
+int64_t task_ms_until_due(const struct task *t);
 /* Reads a ready task again. False: another node has claimed it, or it must not run. */
 bool task_is_still_due(struct task *t);
 
@@ -38,5 +58,10 @@ bool task_order_enter(struct task *t);
 void task_order_leave(struct task *t);
 /* True: the running task must give up the last place. */
 bool task_order_ends_turn(const struct task *t);
+
+enum task_result { RUN_DONE, RUN_FAILED, RUN_REFUSED, RUN_YIELDED, RUN_CANCELLED, RUN_RESULTS };
+/* Registers the series of this kind. */
+void task_metrics_add_kind(enum task_kind kind);
+void task_metrics_count_run(enum task_kind kind, enum task_result result);
 
 #endif

@@ -35,9 +35,25 @@ static const struct state_row task_phases[] = {
     [TASK_REPORTING] = {"reporting", STATE(TASK_WAITING)},
 };
 
+static _Thread_local struct list queues;
+
+struct list *task_queues(void)
+{
+    if (queues.next == NULL) {
+        list_init(&queues);
+    }
+    return &queues;
+}
+
+const char *task_phase_name(enum task_phase phase)
+{
+    return task_phases[phase].name;
+}
+
 static void enter_phase(struct task *t, enum task_phase phase)
 {
     STATE_CHANGE(task_phases, t->phase, phase);
+    t->entered_ns = env_now_ns(t->node->env);
 }
 
 static void on_task_timer(struct env_timer *timer);
@@ -99,6 +115,11 @@ static int read_stored(struct task *t)
     return rc;
 }
 
+uint32_t task_failures(const struct task *t)
+{
+    return t->stored.failures == 0 || t->stored.exists || !needs_claim(t) ? t->stored.failures : 0;
+}
+
 /* --- Waiting --- */
 
 static void task_free(struct task *t)
@@ -109,17 +130,18 @@ static void task_free(struct task *t)
     free(t);
 }
 
-static void wait_for(struct task *t, uint64_t ms)
+static void wait_for(struct task *t, const char *reason, uint64_t ms)
 {
     const struct task_queue *q = t->queue;
     uint64_t busy_ms = q->work->order == TASK_BY_TIME ? q->n_running * BUSY_MS : 0;
     enter_phase(t, TASK_WAITING);
+    t->reason = reason;
     list_remove(&t->link);
     env_timer_start(&t->timer, (MIN(ms, WAIT_MAX_MS) + rank_of(t) * RANK_MS + busy_ms) * 1000,
                     on_task_timer);
 }
 
-static int64_t ms_until_due(const struct task *t)
+int64_t task_ms_until_due(const struct task *t)
 {
     if (needs_claim(t)) {
         return t->stored.due_ms - env_wall_ms(t->node->env);
@@ -142,7 +164,18 @@ static bool is_paused(const struct task *t)
 
 bool task_is_still_due(struct task *t)
 {
-    return read_stored(t) == 0 && is_wanted(t) && ms_until_due(t) <= 0 && !is_paused(t);
+    return read_stored(t) == 0 && is_wanted(t) && task_ms_until_due(t) <= 0 && !is_paused(t);
+}
+
+static const char *reason_for_delay(const struct task *t)
+{
+    if (t->stored.epoch != 0) {
+        return "lease";
+    }
+    if (task_failures(t) > 0) {
+        return "retry";
+    }
+    return needs_claim(t) ? "time" : "older_nodes";
 }
 
 /* False: it waits again, or is freed. */
@@ -156,7 +189,7 @@ static bool is_due(struct task *t)
     if (t->node->is_stopping || !views_current(t->node->views) ||
         views_stop_of_key(t->node->views, VIEW_LIFECYCLE, t->channel) != NULL ||
         read_stored(t) != 0) {
-        wait_for(t, RETRY_MS);
+        wait_for(t, t->node->is_stopping ? "shutdown" : "views", RETRY_MS);
         return false;
     }
     if (!is_wanted(t) || t->stored.due_ms == TASK_NEVER) {
@@ -167,17 +200,21 @@ static bool is_due(struct task *t)
         t->account = channel_owner_of(t->node, t->channel);
     }
     if (is_paused(t)) {
-        wait_for(t, WAIT_MAX_MS); /* on_standing wakes it */
+        wait_for(t, "suspension", WAIT_MAX_MS); /* on_standing wakes it */
         return false;
     }
-    if ((work->writes_outside && accounts_restore_holds(t->node->views)) ||
-        (work->must_wait != NULL && work->must_wait(t))) {
-        wait_for(t, RETRY_MS);
+    if (work->writes_outside && accounts_restore_holds(t->node->views)) {
+        wait_for(t, "restore", RETRY_MS);
         return false;
     }
-    int64_t left_ms = ms_until_due(t);
+    if (work->must_wait != NULL && work->must_wait(t)) {
+        wait_for(t, "condition", RETRY_MS);
+        return false;
+    }
+    int64_t left_ms = task_ms_until_due(t);
     if (left_ms > 0) {
-        wait_for(t, needs_claim(t) ? (uint64_t)left_ms : MIN((uint64_t)left_ms, RETRY_MS));
+        wait_for(t, reason_for_delay(t),
+                 needs_claim(t) ? (uint64_t)left_ms : MIN((uint64_t)left_ms, RETRY_MS));
     }
     return left_ms <= 0;
 }
@@ -187,6 +224,7 @@ static void free_when_idle(struct task_queue *q)
     void (*cb)(void *data) = q->freed;
     void *data = q->freed_data;
     if (q->tasks.n == 0) {
+        list_remove(&q->link);
         worker_time_close(&q->times);
         free(q);
         cb(data);
@@ -204,7 +242,7 @@ static void leave(struct task *t, uint64_t wait_ms)
         free_when_idle(q);
         return;
     }
-    wait_for(t, wait_ms);
+    wait_for(t, "turn", wait_ms);
     env_timer_start(&q->timer, 0, on_queue_timer);
 }
 
@@ -224,8 +262,20 @@ static void check_trial(struct task_queue *q)
     }
 }
 
+static enum task_result result_of(const struct task *t, int status)
+{
+    if (t->yields || status == 0) {
+        return t->yields ? RUN_YIELDED : RUN_DONE;
+    }
+    if (t->fiber != NULL && fiber_is_cancelled()) {
+        return RUN_CANCELLED;
+    }
+    return t->refusal != NULL ? RUN_REFUSED : RUN_FAILED;
+}
+
 static void end_run(struct task *t, int status)
 {
+    task_metrics_count_run(t->queue->work->kind, result_of(t, status));
     enter_phase(t, TASK_REPORTING);
     t->status = status;
     t->fiber = NULL;
@@ -493,6 +543,7 @@ static struct task *task_new(struct task_queue *q, const char *channel, uint64_t
     }
     *t = (struct task){.owner = q->owner, .node = q->node, .id = id, .queue = q};
     t->timer.data = t->report.data = t;
+    t->known_ns = now_ns(t);
     (void)snprintf(t->channel, sizeof(t->channel), "%s", channel);
     list_init(&t->link);
     map_add(&q->tasks, &t->in_map, hash);
@@ -519,7 +570,7 @@ static struct task *find(const struct task_queue *q, const char *channel, uint64
 static void wake(struct task *t)
 {
     if (t->phase == TASK_WAITING) {
-        wait_for(t, 0);
+        wait_for(t, t->reason, 0);
     } else if (t->phase == TASK_RUNNING) {
         env_timer_start(&t->timer, 0, on_task_timer);
     }
@@ -679,6 +730,8 @@ int task_queue_new(const struct node *node, const struct task_work *work, void *
     q->work = work;
     q->owner = owner;
     q->timer.data = q;
+    list_push_back(task_queues(), &q->link);
+    task_metrics_add_kind(work->kind);
     list_init(&q->ready);
     list_init(&q->running);
     worker_time_init(&q->times);

@@ -7,8 +7,8 @@
  * the task's channel run it. Other nodes ignore offers, and `load` runs again when this node serves
  * other partitions.
  *
- * A run is a function on its own fiber (base/fiber/fiber.h). That is cancelled when the claim or the
- * place is lost, or the node stops. Its waits then return WEIR_ECLOSED, and it returns.
+ * A run is a function on its own fiber (base/fiber/fiber.h). That is cancelled when the claim or
+ * the place is lost, or the node stops. Its waits then return WEIR_ECLOSED, and it returns.
  *
  * While older nodes run, the log accepts no claims for newer kinds. A task then runs without one,
  * `unclaimed_ms` after its first offer: that leaves it to an older node which works on it. Loop
@@ -107,6 +107,8 @@ struct task {
     /* Internals */
     struct task_queue *queue;
     enum task_phase phase;
+    const char *reason; /* why it is in TASK_WAITING; static; NULL: it was never checked */
+    uint64_t known_ns, entered_ns; /* its first offer, and the start of its phase */
     struct map_link in_map;
     struct list link;
     struct channel_owner account; /* unless TASK_BY_ARRIVAL */

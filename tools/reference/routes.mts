@@ -45,7 +45,7 @@ const SUBJECTS: [page: string, title: string, paths: RegExp][] = [
   [
     'cluster',
     'Nodes, relays and backups',
-    /^\/(healthz|readyz|metrics)|\/(nodes|relays|backups|purges|time|admin\/restore)\b/,
+    /^\/(healthz|readyz|metrics)|\/(nodes|relays|tasks|backups|purges|time|admin\/restore)\b/,
   ],
   [
     'payments',

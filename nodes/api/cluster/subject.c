@@ -1,14 +1,13 @@
 #include "nodes/api/subject.h"
 #include "nodes/api/cluster/state.h"
+#include "nodes/api/cluster/tasks.h"
 #include "nodes/api/homes.h"
 #include "nodes/services/backups/reports.h"
-
-extern const struct endpoint api_views[], api_nodes[], api_restore[], api_backups[],
-    api_backup_media[], api_relays[];
 
 static int start(struct api *api, struct error *err)
 {
     nodes_state_serve(api->node);
+    api_tasks_serve(api);
     return backup_gauge_new(api->node, NULL, &api->backup_gauge, err);
 }
 
@@ -18,8 +17,6 @@ static void stop(struct api *api)
 }
 
 const struct api_subject api_subject_cluster = {
-    .endpoints =
-        API_ENDPOINTS(api_views, api_nodes, api_restore, api_backups, api_backup_media, api_relays),
     .home_steps = API_HOME_STEPS(&home_recordings, &home_restored_event),
     .start = start,
     .stop = stop,

@@ -11,6 +11,7 @@
 #include "proto/calls/live_set.pb-c.h"
 #include "proto/calls/media.pb-c.h"
 #include "proto/calls/settings.pb-c.h"
+#include "proto/calls/tasks.pb-c.h"
 #include "proto/calls/verdict.pb-c.h"
 #include "proto/calls/whip.pb-c.h"
 
@@ -20,6 +21,7 @@
 const struct call_type call_types[] = {
     /* The cluster */
     {CALL(settings), CALL_ALL_NODES, CALL_READ, .timeout = TIMING_CALL_SETTINGS},
+    {CALL(task_list), CALL_ALL_NODES, CALL_READ, .timeout = TIMING_CALL_NODE_STATE, .reply_mib = 4},
 
     /* Lists and chat */
     {CALL(directory), CALL_HOME, CALL_READ, .key = "partition", .timeout = TIMING_CALL_DIRECTORY,

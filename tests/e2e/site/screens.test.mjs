@@ -126,6 +126,7 @@ const SCREENS = {
     ['pages', '/-/admin/pages', 'textarea'],
     ['overview', '/-/admin', '.list li'],
     ['mail', '/-/admin/mail?step=mail', '.note .btn'],
+    ['tasks', '/-/admin/tasks', '#tasks'],
     ['relays', '/-/admin/relays', 'article'],
     ['trust', '/-/admin/relays', 'dialog form', press('staffActions.trust_relay')],
     ['channels', '/-/admin/channels', '.panel a[href="/mara"]'],

@@ -68,6 +68,32 @@ test('events arrive in order and at least once when their sender is killed', asy
   await cluster.ready();
 });
 
+test('`weir tasks` lists each task once, and names a node that is down', async () => {
+  const hook = await channelWithHook('stuck');
+  hook.answer = () => HANG;
+  await follow(cluster.nodes[0], await account(cluster, 'waiter'), 'stuck');
+  const filter = ['tasks', '--kind', 'webhook', '--channel', 'stuck'];
+  const { tasks, totals, nodes } = await until('a running delivery', async () => {
+    const list = JSON.parse(await cluster.cli(...filter, '--json'));
+    return !list.incomplete && list.tasks[0]?.phase === 'running' && list;
+  });
+  assert.equal(tasks.length, 1);
+  assert.deepEqual([totals.length, totals[0].running, totals[0].queued], [1, 1, 0]);
+  assert.deepEqual(
+    nodes.map((node) => node.name),
+    cluster.nodes.map((node) => node.name),
+  );
+
+  const lost = cluster.nodes[2];
+  await lost.kill('SIGKILL');
+  const output = await until('the list', () => cluster.cli(...filter));
+  assert.match(output, new RegExp(`^Warning: the work of ${lost.name} is missing: `, 'm'));
+  assert.match(output, /^webhook +stuck /m);
+  lost.start();
+  await cluster.ready();
+  await cluster.admin('DELETE', hook.path);
+});
+
 /** Writes only the first record of a change of owner, like a node that dies after it. */
 function beginTransfer(channel, owner) {
   const field = (tag, bytes) => Buffer.concat([Buffer.from([...tag, bytes.length]), bytes]);

@@ -5,7 +5,7 @@ import { inspect, launch, openAs } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { Member, OPEN_SITE } from '../lib/members.mjs';
 import { signUpReady } from '../lib/people.mjs';
-import { Receiver } from './receiver.mjs';
+import { HANG, Receiver } from './receiver.mjs';
 
 const PHONE = { viewport: { width: 390, height: 844 } };
 
@@ -66,4 +66,50 @@ test('an operator adds a webhook for reports in the format of Slack', async (t) 
   await page.use('Send a test');
   const { body } = await until('the test', () => hook.requests[0]);
   assert.equal(JSON.parse(body).text, 'This webhook works');
+});
+
+/** A channel whose webhook has one event, and responds to it with this status. */
+async function deliverWith(status, channel, follower) {
+  await cluster.channel(channel);
+  const post = (path, body) => cluster.admin('POST', path, body);
+  const hook = await receiver.register(post, `/api/channels/${channel}/webhooks`);
+  hook.answer = () => status;
+  await follower.must('PUT', `/api/channels/${channel}/follow`);
+}
+
+function webhookTask(channel, what, isWanted) {
+  return until(`a ${what} task of ${channel}`, async () => {
+    const list = await cluster.cli('tasks', '--json', '--kind', 'webhook', '--channel', channel);
+    return JSON.parse(list).tasks.find(isWanted);
+  });
+}
+
+test('the command, the metrics and the page show a failing and a running task', async (t) => {
+  const [node] = cluster.nodes;
+  const olga = await Member.join(cluster, 'olga');
+  assert.equal((await olga.ask('GET', '/api/admin/tasks')).status, 403);
+  await cluster.admin('PUT', '/api/admin/users/olga/role', { role: 'operator' });
+  const page = await openAs(t, browser, node, olga, '/-/admin/tasks', PHONE);
+  const rows = page.locator('#tasks').getByRole('listitem');
+  const isCounted = (name) => until(name, async () => (await node.metric(name)) > 0);
+
+  await deliverWith(500, 'broken', olga);
+  const failing = await webhookTask('broken', 'failing', (task) => task.next_attempt_ms !== null);
+  assert.deepEqual([failing.phase, failing.node], ['waiting', node.name]);
+  assert.ok(failing.failures > 0 && failing.error);
+  assert.match(await cluster.cli('tasks'), /^webhook +broken .*, last error: /m);
+  await isCounted('weir_tasks_failing{kind="webhook"}');
+  await isCounted('weir_task_runs_total{kind="webhook",result="failed"}');
+  await rows.filter({ hasText: 'broken' }).getByText('Failures:').waitFor();
+
+  await deliverWith(HANG, 'silent', olga);
+  const running = await webhookTask('silent', 'running', (task) => task.phase === 'running');
+  assert.ok(running.waits_for && running.run_ms !== null);
+  await isCounted('weir_tasks{kind="webhook",phase="running"}');
+  await page.getByLabel('Name of a channel').fill('silent');
+  await rows.filter({ hasText: 'broken' }).waitFor({ state: 'detached' });
+  await rows.filter({ hasText: 'silent' }).getByText('Running').waitFor();
+  await inspect(page, 'tasks');
+
+  await assert.rejects(cluster.cli('tasks', '--kind', 'unknown'), /kind/);
 });

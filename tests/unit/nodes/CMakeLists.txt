@@ -63,6 +63,7 @@ weir_test(handover_wait
 target_include_directories(test_handover_wait PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_main)
 weir_test(own_topics SOURCES test_topics.c ${CMAKE_SOURCE_DIR}/nodes/program/topics.c DEPS nodes/broker log proto config base PKGS libuv)
 target_include_directories(test_own_topics PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_main)
+weir_two_nodes_test(task_listing runtime/test_task_listing.c)
 weir_two_nodes_test(task_order runtime/test_task_order.c)
 weir_two_nodes_test(task_queue runtime/test_task_queue.c)
 weir_two_nodes_test(pictures services/test_pictures.c

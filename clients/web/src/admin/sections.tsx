@@ -24,6 +24,7 @@ const Reports = later(async () => (await import('./reports')).Reports);
 const SiteBranding = later(async () => (await import('./site')).SiteBranding);
 const SitePages = later(async () => (await import('./site_pages')).SitePages);
 const AllSubscriptions = later(async () => (await import('./subscriptions')).AllSubscriptions);
+const Tasks = later(async () => (await import('./tasks')).Tasks);
 const Users = later(async () => (await import('./users')).Users);
 
 function channels(): Page {
@@ -69,6 +70,7 @@ export function operatorSections(features: Features | undefined): Section[] {
   ].map((page) => ({ ...page, isUnused: !features?.money }));
   const system = [
     { id: 'nodes', title: t.nodes, content: <Nodes /> },
+    { id: 'tasks', title: t.tasks, content: <Tasks /> },
     { id: 'relays', title: t.relays, content: <Relays />, isUnused: !features?.relays },
     { id: 'mail', title: t.featureNames.mail, content: features && <Mail isOn={features.mail} /> },
     { id: 'webhooks', title: t.webhooks, content: <WebhooksTab path="/api/admin/webhooks" /> },
