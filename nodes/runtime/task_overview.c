@@ -30,8 +30,9 @@ static bool set_number(json_t *object, const char *name, json_int_t number)
 /* Adds an empty one if it is absent. NULL: out of memory. */
 static json_t *object_in(json_t *parent, const char *name)
 {
-    if (json_object_get(parent, name) == NULL) {
-        (void)json_object_set_new(parent, name, json_object());
+    if (json_object_get(parent, name) == NULL &&
+        json_object_set_new(parent, name, json_object()) != 0) {
+        return NULL;
     }
     return json_object_get(parent, name);
 }
