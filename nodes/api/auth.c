@@ -5,15 +5,16 @@
  * a token is valid on every node once it was issued, and invalid once it was revoked. */
 #include <string.h>
 
-#include "nodes/api/audiences/audience.h"
 #include "nodes/api/limits.h"
-#include "nodes/api/shared_bans.h"
-#include "nodes/api/staff/staff.h"
+#include "nodes/api/reason.h"
 #include "nodes/api/request.h"
+#include "nodes/api/shared_bans.h"
+#include "nodes/services/admission/guard.h"
 #include "nodes/services/forwarding/private_guard.h"
 #include "nodes/services/relays/relays.h"
 #include "nodes/site/audience/standing.h"
 #include "nodes/site/secrets/pass.h"
+#include "views/accounts/audience.h"
 
 /* False: the request has none. The cookie does not count beside another kind of Authorization. */
 static bool credential_of(const struct node *node, const struct http_exchange *ex, struct pass *ret)
@@ -121,6 +122,35 @@ static void check_channel_state(struct api_request *req)
     }
 }
 
+static void refuse_watcher(struct api_request *req)
+{
+    struct http_exchange *ex = api_take_exchange(req);
+    if (ex != NULL) {
+        watch_refuse(req->node, ex, req->name);
+    }
+}
+
+/* Refuses a user who acts in a channel without the right to watch it. */
+static void require_watcher(struct api_request *req)
+{
+    const struct endpoint *e = req->endpoint;
+    struct account_audience audience;
+    if (e->right != API_USER || !endpoint_is_of_channel(e) || strcmp(e->method, "DELETE") == 0 ||
+        req->who.user[0] == '\0' ||
+        !api_check(req, watch_audience(req->views, req->name, &audience), "channel")) {
+        return;
+    }
+    bool buys_right = audience.level == AUDIENCE_SUBSCRIBERS && e->guard == GUARD_BUYERS;
+    const char *ticket = api_query(req, WATCH_TICKET_PARAMETER);
+    if (buys_right || watch_admits(req->node, req->name, req->who.user, ticket)) {
+        return;
+    }
+    if (!e->takes_video_link ||
+        watch_sole_broadcast(req->node, req->name, req->who.user, ticket) == 0) {
+        refuse_watcher(req);
+    }
+}
+
 static void run_handler(struct api_request *req)
 {
     static const enum view_topic topics[] = {[WITH_PRIVATE] = VIEW_PRIVATE,
@@ -158,7 +188,7 @@ static void run_endpoint(struct api_request *req)
     }
     api_run(req, require_private);
     api_run(req, check_channel_state);
-    api_run(req, channel_require_watcher);
+    api_run(req, require_watcher);
     api_run(req, api_limit_endpoint);
     api_run(req, shared_bans_ask);
     api_run(req, staff_check_reason);

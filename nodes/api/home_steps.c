@@ -97,7 +97,7 @@ static void run_step(struct api_request *req)
 
 static void reply_if_large(struct api_request *req)
 {
-    if (req->home_step == &home_export_user || req->home_step == &home_export_channel) {
+    if (req->home_step != NULL && req->home_step->has_large_answer) {
         api_reply_large(req, json_incref(req->prepared), "");
     }
 }

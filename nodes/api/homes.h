@@ -23,6 +23,7 @@ struct api_home_step {
     enum api_freshness freshness;
     bool is_of_ledger;         /* it needs only that topic, which may have fewer partitions */
     bool is_slow;              /* it may take a minute */
+    bool has_large_answer;     /* it is sent with api_reply_large */
     bool calls_provider;       /* after a failure, no other home is asked */
     bool works_without_quorum; /* it only reads; see api_step_may_be_stale */
 };

@@ -1,37 +1,35 @@
-#include <assert.h>
 #include <stdlib.h>
 
 #include "nodes/api/homes.h"
+#include "nodes/api/routes.h"
 #include "nodes/api/subject.h"
 #include "nodes/runtime/task_queue.h"
 #include "nodes/services/dispatch.h"
 
-#define TABLES_MAX 128
-
 /* They start in this order, and stop in the reverse order. The jobs of `requests` need `payments`,
  * and `schedule` needs `notify`. `keys` follows the subjects that derive keys from api->seal. */
 const struct api_subject *const api_subjects[] = {
-    &api_subject_branding,   &api_subject_accounts,   &api_subject_sso,     &api_subject_channels,
-    &api_subject_payments,   &api_subject_requests,   &api_subject_follows, &api_subject_personal,
-    &api_subject_groups,     &api_subject_recordings, &api_subject_uploads, &api_subject_captions,
-    &api_subject_moderation, &api_subject_statistics, &api_subject_cluster, &api_subject_notify,
-    &api_subject_disks,      &api_subject_schedule,   &api_subject_keys,    &api_subject_search,
-    &api_subject_bridge,     &api_subject_webhooks,   &api_subject_openapi, NULL,
+    &api_subject_accounts,
+    &api_subject_ownership,
+    &api_subject_sso,
+    &api_subject_payments,
+    &api_subject_requests,
+    &api_subject_follows,
+    &api_subject_personal,
+    &api_subject_recordings,
+    &api_subject_moderation,
+    &api_subject_cluster,
+    &api_subject_mail,
+    &api_subject_notify,
+    &api_subject_disks,
+    &api_subject_schedule,
+    &api_subject_keys,
+    &api_subject_search,
+    &api_subject_bridge,
+    &api_subject_webhooks,
+    NULL,
 };
 #define N_SUBJECTS (sizeof(api_subjects) / sizeof(api_subjects[0]) - 1)
-
-static const struct endpoint *tables[TABLES_MAX + 1];
-
-/* Relays and --help-api read the tables without starting the role. */
-__attribute__((constructor)) static void collect_tables(void)
-{
-    size_t n = 0;
-    API_SUBJECTS_FOREACH(table, endpoints)
-    {
-        assert(n < TABLES_MAX);
-        tables[n++] = *table;
-    }
-}
 
 static void on_stopped(struct env_defer *defer)
 {
@@ -94,7 +92,7 @@ static int start_subjects(struct api *api, struct error *err)
             return rc;
         }
     }
-    return endpoints_add(api->node, tables, api, &api_runner, &api->routes, err);
+    return endpoints_add(api->node, api_routes, api, &api_runner, &api->routes, err);
 }
 
 static int api_start(struct node *node, void **ret_state, struct error *err)
@@ -121,5 +119,5 @@ const struct role role_api = {
     .bit = CONFIG_ROLE_API,
     .start = api_start,
     .stop = api_stop,
-    .endpoints = tables,
+    .endpoints = api_routes,
 };

@@ -28,7 +28,7 @@ static void release(struct api *api)
 }
 
 const struct api_subject api_subject_requests = {
-    .home_steps = API_HOME_STEPS(&home_reach),
+    .home_steps = API_HOME_STEPS(&home_reach, &home_shared_ban),
     .start = start,
     .stop = stop,
     .release = release,

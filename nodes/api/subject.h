@@ -1,4 +1,5 @@
-/* A subject is a folder of nodes/api. It exports one struct, which role.c lists. Loop thread. */
+/* A subject is a folder of nodes/api. If it has state, jobs or steps at homes, it exports one
+ * struct, which role.c lists. routes.c lists its endpoints. Loop thread. */
 #ifndef NODES_API_SUBJECT_H
 #define NODES_API_SUBJECT_H
 
@@ -6,7 +7,6 @@
 
 /* Each member may be NULL. The subject keeps its state in `struct api`. */
 struct api_subject {
-    const struct endpoint *const *endpoints;
     const struct api_job *const *jobs;
     const struct api_home_step *const *home_steps;
     int (*start)(struct api *api, struct error *err);
@@ -16,16 +16,14 @@ struct api_subject {
     void (*release)(struct api *api);
 };
 
-#define API_ENDPOINTS(...)  ((const struct endpoint *const[]){__VA_ARGS__, NULL})
 #define API_JOBS(...)       ((const struct api_job *const[]){__VA_ARGS__, NULL})
 #define API_HOME_STEPS(...) ((const struct api_home_step *const[]){__VA_ARGS__, NULL})
 
-extern const struct api_subject api_subject_accounts, api_subject_branding, api_subject_bridge,
-    api_subject_captions, api_subject_channels, api_subject_cluster, api_subject_disks,
-    api_subject_follows, api_subject_groups, api_subject_keys, api_subject_moderation,
-    api_subject_notify, api_subject_openapi, api_subject_payments, api_subject_personal,
-    api_subject_recordings, api_subject_requests, api_subject_schedule, api_subject_search,
-    api_subject_sso, api_subject_statistics, api_subject_uploads, api_subject_webhooks;
+extern const struct api_subject api_subject_accounts, api_subject_bridge, api_subject_cluster,
+    api_subject_disks, api_subject_follows, api_subject_keys, api_subject_mail,
+    api_subject_moderation, api_subject_notify, api_subject_ownership, api_subject_payments,
+    api_subject_personal, api_subject_recordings, api_subject_requests, api_subject_schedule,
+    api_subject_search, api_subject_sso, api_subject_webhooks;
 extern const struct api_subject *const api_subjects[]; /* ends with NULL */
 
 /* `it` points to each element of that list of each subject. */

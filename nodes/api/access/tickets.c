@@ -4,7 +4,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "nodes/api/audiences/audience.h"
+#include "nodes/api/access/access.h"
 #include "nodes/api/field_error.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/site.h"

@@ -3,26 +3,23 @@
 
 #include <string.h>
 
-#include "nodes/api/ownership/owned.h"
+#include "nodes/api/access/access.h"
 #include "nodes/api/accounts/reserved.h"
-#include "nodes/api/audiences/audience.h"
 #include "nodes/api/channels/listing.h"
-#include "nodes/api/channels/pull.h"
 #include "nodes/api/encoder_urls.h"
 #include "nodes/api/field_error.h"
+#include "nodes/api/grants/grant.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/list.h"
-#include "nodes/api/staff/staff.h"
-#include "nodes/api/payments/payments.h"
-#include "nodes/api/grants/grant.h"
-#include "nodes/api/webhooks/webhooks.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/services/admission/guard.h"
 #include "nodes/site/channel_look.h"
 #include "nodes/site/channel_settings.h"
+#include "nodes/site/policy/policy.h"
 #include "views/accounts/addresses.h"
 #include "views/follows/follows.h"
 #include "views/ledger/ledger.h"
+#include "views/lifecycle/lifecycle.h"
 
 json_t *channel_json(const struct account_channel *ch)
 {
@@ -167,8 +164,7 @@ static void reply_changed(struct api_request *req)
     }
 }
 
-/* Members missing from the body stay unchanged. */
-static void post_channel(struct api_request *req)
+void channel_change(struct api_request *req)
 {
     struct account_channel ch;
     char *tags[ACCOUNT_TAGS_MAX], category[ACCOUNT_CATEGORY_MAX + 1];
@@ -194,69 +190,6 @@ static void post_channel(struct api_request *req)
     if (api_submit(req, "channel", VIEW_ACCOUNTS, ch.name, &m.base, ACCEPT(MALFORMED))) {
         reply_changed(req);
     }
-}
-
-/* The new owner may have been banned in the room. */
-static bool unban_owner(struct api_request *req)
-{
-    Weir__ChatUnban m = WEIR__CHAT_UNBAN__INIT;
-    m.user = req->user.name;
-    m.by = api_author(req);
-    return api_submit(req, "ban", VIEW_CHAT, req->name, &m.base, ACCEPT(NOT_FOUND));
-}
-
-static bool transfer(struct api_request *req)
-{
-    Weir__ChannelTransfer m = WEIR__CHANNEL_TRANSFER__INIT;
-    m.name = req->name;
-    m.owner = req->user.name;
-    staff_start_record(req, "transfer_channel", m.owner, m.name, "");
-    return api_submit(req, "channel", VIEW_ACCOUNTS, m.name, &m.base, 0);
-}
-
-/* To req->user. Restream targets, the source and webhooks are those of the previous owner. */
-static bool give_away(struct api_request *req, const struct account_channel *ch)
-{
-    /* With a reused name, the owner of a closed channel was somebody else. */
-    const bool is_other_person = strcmp(req->user.name, ch->owner) != 0 || req->user.reused;
-    if (!api_require_rules(req, VIEW_ACCOUNTS, req->name, VIEW_RULES_8)) {
-        return false;
-    }
-    if (is_other_person && !api_catch_up(req, VIEW_LEDGER, req->name)) {
-        return false;
-    }
-    if (ch->closed && (!owned_sweep_channel(req) || !owned_clear_channel(req))) {
-        return false;
-    }
-    if (is_other_person && !payments_hand_over(req)) {
-        return false;
-    }
-    return transfer(req) && channel_end_first_addresses(req) && unban_owner(req) &&
-           channel_erase_targets(req) && channel_erase_source(req) && webhooks_erase(req);
-}
-
-static bool change_owner(struct api_request *req, const struct account_channel *ch)
-{
-    char owner[NAME_LEN_MAX + 1];
-    api_name_parse(api_text(req, "owner"), owner);
-    if (ch->trashed) {
-        api_error(req, 409, "deleted", "%s is in the trash; restore or erase it first", ch->name);
-        return false;
-    }
-    if (!api_find_user(req, owner)) {
-        return false;
-    }
-    const bool changes = strcmp(owner, ch->owner) != 0 || ch->closed;
-    return !changes || give_away(req, ch);
-}
-
-static void post_any_channel(struct api_request *req)
-{
-    struct account_channel ch;
-    if (!api_find_channel(req, &ch) || (api_has(req, "owner") && !change_owner(req, &ch))) {
-        return;
-    }
-    post_channel(req);
 }
 
 bool channel_replace_key(struct api_request *req, char ret_key[ACCOUNT_SECRET_MAX])
@@ -300,13 +233,28 @@ void channels_in_use(struct api_request *req, json_t *list)
     }
 }
 
-/* Public details of a channel. */
+static int take_first_streamed(void *data, const struct lifecycle_broadcast *b)
+{
+    if (lifecycle_is_upload(b)) {
+        return 0;
+    }
+    *(struct lifecycle_broadcast *)data = *b;
+    return 1;
+}
+
+int channel_newest_broadcast(const struct api_request *req, struct lifecycle_broadcast *ret)
+{
+    *ret = (struct lifecycle_broadcast){0};
+    return lifecycle_broadcasts_with_trash(req->views, req->name, take_first_streamed, ret);
+}
+
 /* The page of one video needs only the channel's names and images. */
 static json_t *hide_texts(json_t *channel)
 {
     channel = channel_hide_title(channel);
     channel = json_with_field(channel, "description", json_string(""));
-    channel = json_unless_failed(channel, json_object_set_new(json_object_get(channel, "settings"), "chat_rules", json_string("")));
+    channel = json_unless_failed(channel, json_object_set_new(json_object_get(channel, "settings"),
+                                                              "chat_rules", json_string("")));
     return channel;
 }
 
@@ -321,7 +269,9 @@ static void get_channel(struct api_request *req)
     int owner_rc = accounts_user(req->views, ch.owner, &req->user);
     (void)follows_count(req->views, FOLLOWS_OF_CHANNEL, ch.name, &followers);
     json_t *json = channel_json(&ch);
-    json = json_with_fields(json, JSON_OBJECT(
+    json = json_with_fields(
+        json,
+        JSON_OBJECT(
             JSON_TEXT("owner_display_name", owner_rc == 0 ? req->user.display_name : ch.owner),
             JSON_FLAG("closed", accounts_channel_state(req->views, &ch) == ACCOUNT_CLOSED),
             JSON_INT("subscribers", subscribers), JSON_INT("followers", followers),
@@ -336,13 +286,6 @@ static void get_channel(struct api_request *req)
     api_reply_query(req, rc, "channel", json);
 }
 
-#define TITLE_FIELD OPTIONAL("title", TEXT, .max = ACCOUNT_TITLE_MAX / 4, PRINTABLE, DEFERRED)
-#define CHANNEL_FIELDS                                                                             \
-    TITLE_FIELD, OPTIONAL("category", STRING, .max = ACCOUNT_CATEGORY_MAX, DEFERRED),              \
-        OPTIONAL("language", STRING, .max = ACCOUNT_LANGUAGE_MAX),                                 \
-        OPTIONAL("tags", STRINGS, .items_max = ACCOUNT_TAGS_MAX, .max = ACCOUNT_TAG_MAX),          \
-        OPTIONAL("description", STRING, .max = ACCOUNT_DESCRIPTION_MAX)
-
 const struct endpoint api_channels[] = {
     API_ROW("GET", "/api/channels", API_ANYONE, AT_CHOSEN, UNCACHED, channels_list,
             TAKES(PAGE_FIELDS, OPTIONAL("language", STRING)), "ChannelList",
@@ -354,10 +297,10 @@ const struct endpoint api_channels[] = {
             "a channel, with the numbers of its followers and subscribers",
             .takes_video_link = true),
     API_ROW("POST", "/api/channels", API_USER, AT_ANY, NO_PURGE, post_channels,
-            TAKES(OPTIONAL("name", STRING, .min = 2, .max = NAME_LEN_MAX, DEFERRED), TITLE_FIELD,
-                  HIDDEN("owner", STRING)),
+            TAKES(OPTIONAL("name", STRING, .min = 2, .max = NAME_LEN_MAX, DEFERRED),
+                  CHANNEL_TITLE_FIELD, HIDDEN("owner", STRING)),
             "201 ChannelTexts", "creates a channel of the user", .pass = true),
-    API_ROW("POST", "/api/channels/NAME", API_EDITOR, AT_HOME, NO_PURGE, post_channel,
+    API_ROW("POST", "/api/channels/NAME", API_EDITOR, AT_HOME, NO_PURGE, channel_change,
             TAKES(CHANNEL_FIELDS), "ChannelTexts", "changes a channel", .pass = true,
             .limit = LIMIT_CHANNEL_CHANGES),
     API_ROW("POST", "/api/channels/NAME/key", API_OWNER, AT_HOME, NO_PURGE, post_key, NULL,
@@ -366,14 +309,15 @@ const struct endpoint api_channels[] = {
             .limit = LIMIT_CHANNEL_CHANGES),
     API_ROW("POST", "/api/admin/channels", API_OPERATOR, AT_ANY, NO_PURGE, post_channels,
             TAKES(REQUIRED("name", STRING, .min = 2, .max = NAME_LEN_MAX, DEFERRED),
-                  REQUIRED("owner", STRING), TITLE_FIELD),
+                  REQUIRED("owner", STRING), CHANNEL_TITLE_FIELD),
             "201 ChannelTexts", "creates a channel"),
     API_ROW("GET", "/api/admin/channels", API_STAFF, AT_ANY, UNCACHED, channels_list_for_staff,
             TAKES(PAGE_FIELDS, OPTIONAL("name", STRING)), "AdminChannelList",
             "all channels, with their `state`"),
-    API_ROW("POST", "/api/admin/channels/NAME", API_OPERATOR, AT_HOME, NO_PURGE, post_any_channel,
-            TAKES(CHANNEL_FIELDS, OPTIONAL("owner", STRING), REASON_FIELD), "ChannelTexts",
-            "changes a channel; `owner` gives it away, also a closed one"),
+    {0},
+};
+
+const struct endpoint api_channel_keys[] = {
     API_ROW("POST", "/api/admin/channels/NAME/key", API_OPERATOR, AT_HOME, NO_PURGE, post_key, NULL,
             "201 NewKey", "replaces the stream key; it is shown only now"),
     {0},

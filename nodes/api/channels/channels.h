@@ -5,6 +5,17 @@
 
 #include "nodes/api/request.h"
 
+#define CHANNEL_TITLE_FIELD                                                                        \
+    OPTIONAL("title", TEXT, .max = ACCOUNT_TITLE_MAX / 4, PRINTABLE, DEFERRED)
+#define CHANNEL_FIELDS                                                                             \
+    CHANNEL_TITLE_FIELD, OPTIONAL("category", STRING, .max = ACCOUNT_CATEGORY_MAX, DEFERRED),      \
+        OPTIONAL("language", STRING, .max = ACCOUNT_LANGUAGE_MAX),                                 \
+        OPTIONAL("tags", STRINGS, .items_max = ACCOUNT_TAGS_MAX, .max = ACCOUNT_TAG_MAX),          \
+        OPTIONAL("description", STRING, .max = ACCOUNT_DESCRIPTION_MAX)
+
+/* Stores the CHANNEL_FIELDS that the request has, and responds. */
+void channel_change(struct api_request *req);
+
 json_t *channel_json(const struct account_channel *channel);
 /* Gives the channel a new stream key. */
 bool channel_replace_key(struct api_request *req, char ret_key[ACCOUNT_SECRET_MAX]);
@@ -23,20 +34,10 @@ struct ingest_figures {
 /* Asks the node that receives its stream, if there is one. */
 bool channel_ask_ingest(struct api_request *req, struct ingest_figures *ret_figures);
 
-/* Afterwards, the channel is hidden, accepts nothing new, and can't be restored. A job
- * finishes its erasure after a failure, and erases what was still on its way. */
-bool channel_begin_erasure(struct api_request *req);
-
 /* For the deletion of an account. Each returns when nothing is left. */
 bool channel_erase_settings(struct api_request *req);
 bool channel_erase_refusal(struct api_request *req);
 bool channel_erase_targets(struct api_request *req);
 bool channel_erase_emotes(struct api_request *req);
-bool channel_erase_broadcasts(struct api_request *req);
-bool channel_erase_clips(struct api_request *req);
-bool channel_erase_goal(struct api_request *req);
-bool channel_end_broadcast(struct api_request *req);
-/* The clips that req->user has made in any channel. */
-void user_erase_clips(struct api_request *req);
 
 #endif

@@ -8,7 +8,7 @@
 #include <sys/param.h>
 
 #include "net/json/grow.h"
-#include "nodes/api/audiences/audience.h"
+#include "nodes/api/access/access.h"
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/list.h"
 #include "nodes/api/search/search.h"
@@ -69,7 +69,8 @@ static int list_channel(void *data, const struct account_channel *ch)
         json = channel_identity_add(l->views, ch->name, json);
     }
     if (!is_public(l)) {
-        json = json_with_field(json, "state", json_string(accounts_channel_word(l->views, ch->name)));
+        json =
+            json_with_field(json, "state", json_string(accounts_channel_word(l->views, ch->name)));
     }
     return api_list_add(l, json, ch->name);
 }

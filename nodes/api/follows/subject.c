@@ -5,8 +5,6 @@
 #include "nodes/api/jobs.h"
 #include "nodes/api/subject.h"
 
-extern const struct endpoint api_follows_list[], api_follow[];
-
 static int start(struct api *api, struct error *err)
 {
     return follows_mover_new(api, &api->follows_mover, err);
@@ -24,7 +22,6 @@ static void release(struct api *api)
 }
 
 const struct api_subject api_subject_follows = {
-    .endpoints = API_ENDPOINTS(api_follows_list, api_follow),
     .jobs = API_JOBS(&job_check_follower, &job_sweep_follows, &job_deliver_follows,
                      &job_forget_follows),
     .home_steps = API_HOME_STEPS(&home_erase_follows, &home_follows),

@@ -1,8 +1,7 @@
-/* One attempt to deliver a mail or a web push, as a transfer. Loop thread. */
+/* One attempt to deliver a mail, as a transfer. Web pushes have the same outcomes. Loop thread. */
 #ifndef NODES_API_MAIL_DELIVERY_H
 #define NODES_API_MAIL_DELIVERY_H
 
-#include "net/push_crypto.h"
 #include "nodes/api/api.h"
 
 enum delivery {
@@ -11,7 +10,7 @@ enum delivery {
     DELIVERY_REFUSED, /* permanently */
     DELIVERY_LATER,   /* no answer, asked to wait, or a problem of this site's set-up */
 };
-/* Of a finished transfer of either kind. */
+/* Of a finished transfer of a mail or a web push. */
 enum delivery delivery_of(const struct transfer *transfer);
 
 /* --- smtp.c --- */
@@ -33,24 +32,5 @@ struct transfer *smtp_transfer(const struct config *config, struct transfer_lane
                                const struct mail *mail);
 /* The same connection and log-in, without a mail. */
 struct transfer *smtp_probe(const struct config *config, struct transfer_lane *lane);
-
-/* --- push.c --- */
-
-/* Identifies this cluster to push services. NULL: out of memory. */
-struct push_sender *push_sender_new(const struct api *api);
-/* The permanent key has become known. False: out of memory. */
-bool push_sender_rekey(struct push_sender *sender, const struct seal *seal);
-void push_sender_free(struct push_sender *sender); /* may be NULL */
-/* The public key for subscriptions, in base64url. */
-const char *push_sender_key(const struct push_sender *sender);
-
-struct push {
-    const char *endpoint, *text;
-    const struct push_keys *keys;
-    const char *topic; /* up to 32 characters of base64url: replaces an undelivered push */
-};
-/* NULL: out of memory. */
-struct transfer *push_transfer(const struct push_sender *sender, struct transfer_lane *lane,
-                               const struct push *push);
 
 #endif

@@ -6,8 +6,8 @@
 #ifndef NODES_API_NOTIFY_NOTIFIER_H
 #define NODES_API_NOTIFY_NOTIFIER_H
 
-#include "nodes/api/mail/delivery.h"
 #include "nodes/api/notify/notices.h"
+#include "nodes/api/notify/push.h"
 #include "nodes/runtime/task_queue.h"
 #include "nodes/site/shown_name.h"
 #include "views/accounts/accounts.h"

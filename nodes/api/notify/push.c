@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "nodes/api/mail/delivery.h"
+#include "nodes/api/notify/push.h"
 #include "nodes/api/notify/push_host.h"
 #include "nodes/api/site.h"
 

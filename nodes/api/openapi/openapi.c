@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "nodes/api/openapi/shape.h"
+#include "nodes/api/request.h"
 #include "nodes/api/slices.h"
-#include "nodes/api/subject.h"
 #include "nodes/runtime/json/build.h"
 
 #define JSON_TYPE "application/json"
@@ -19,16 +19,17 @@ struct description {
     bool failed;
 };
 
-static void put_parameter(json_t *parameters, const struct field *f, const char *place)
+static json_t *put_parameter(json_t *parameters, const struct field *f, const char *place)
 {
-    (void)json_array_append_new(parameters,
-                                JSON_OBJECT(JSON_TEXT("name", f->name), JSON_TEXT("in", place),
-                                            JSON_FLAG("required", f->is_required),
-                                            JSON_TAKE("schema", field_schema(f))));
+    parameters = json_with_element(parameters,
+                                   JSON_OBJECT(JSON_TEXT("name", f->name), JSON_TEXT("in", place),
+                                               JSON_FLAG("required", f->is_required),
+                                               JSON_TAKE("schema", field_schema(f))));
+    return parameters;
 }
 
 /* "/api/channels/NAME" as "/api/channels/{name}", with its parameters. */
-static void put_path(const char *path, struct bytes *out, json_t *parameters)
+static json_t *put_path(const char *path, struct bytes *out, json_t *parameters)
 {
     while (*path != '\0') {
         char word[16] = "";
@@ -44,8 +45,9 @@ static void put_path(const char *path, struct bytes *out, json_t *parameters)
         if (strcmp(word, "seconds") == 0) { /* the one numeric placeholder of paths */
             part.type = FIELD_INTEGER;
         }
-        put_parameter(parameters, &part, "path");
+        parameters = put_parameter(parameters, &part, "path");
     }
+    return parameters;
 }
 
 static json_t *body_schema(const struct field *fields)
@@ -54,62 +56,68 @@ static json_t *body_schema(const struct field *fields)
     struct field f;
     for (size_t i = 0; field_at(fields, i, &f); i++) {
         if (!f.is_hidden) {
-            (void)json_object_set_new(properties, f.name, field_schema(&f));
+            properties = json_with_field(properties, f.name, field_schema(&f));
         }
         if (f.is_required) {
-            (void)json_array_append_new(required, json_string(f.name));
+            required = json_with_element(required, json_string(f.name));
         }
     }
     return JSON_OBJECT(JSON_TEXT("type", "object"), JSON_TAKE("properties", properties),
                        JSON_TAKE("required", required));
 }
 
-static void put_request(const struct endpoint *e, json_t *operation, json_t *parameters)
+static json_t *put_request(const struct endpoint *e, json_t *operation, json_t **parameters)
 {
     if (endpoint_takes_json(e)) {
-        (void)json_object_set_new(
+        operation = json_with_field(
             operation, "requestBody",
             JSON_OBJECT(JSON_TAKE(
                 "content",
                 JSON_OBJECT(JSON_TAKE(JSON_TYPE,
                                       JSON_OBJECT(JSON_TAKE("schema", body_schema(e->takes))))))));
-        return;
+        return operation;
     }
     FIELD_FOREACH(f, e->takes)
     {
         if (f->type == FIELD_FILE) {
-            (void)json_object_set_new(
+            operation = json_with_field(
                 operation, "requestBody",
                 JSON_OBJECT(
                     JSON_TAKE("content", JSON_OBJECT(JSON_TAKE(f->media_type, json_object())))));
         } else if (!f->is_hidden) {
-            put_parameter(parameters, f, "query");
+            *parameters = put_parameter(*parameters, f, "query");
         }
     }
+    return operation;
 }
 
 /* One of the answers of `returns`. */
-static void put_response(struct shape_reader *r, json_t *responses)
+static json_t *put_response(struct shape_reader *r, json_t *responses)
 {
     char status[] = "200";
     if (strspn(r->at, "0123456789") == strlen(status)) {
         memcpy(status, r->at, sizeof(status) - 1);
         r->at += strspn(r->at, "0123456789 ");
     }
-    (void)json_object_update_missing_new(
+    responses = json_unless_failed(
         responses,
-        JSON_OBJECT(JSON_TAKE(
-            status, JSON_OBJECT(JSON_TAKE("description", json_sprintf("status %s", status)),
-                                JSON_TAKE("content", json_object())))));
+        json_object_update_missing_new(
+            responses,
+            JSON_OBJECT(JSON_TAKE(
+                status, JSON_OBJECT(JSON_TAKE("description", json_sprintf("status %s", status)),
+                                    JSON_TAKE("content", json_object()))))));
     json_t *content = json_object_get(json_object_get(responses, status), "content");
     size_t len = strcspn(r->at, ";");
     if (memchr(r->at, '/', len) != NULL) {
-        (void)json_object_setn_new(content, r->at, len, json_object());
+        responses =
+            json_unless_failed(responses, json_object_setn_new(content, r->at, len, json_object()));
         r->at += len;
     } else if (len > 0) {
-        (void)json_object_set_new(content, JSON_TYPE,
-                                  JSON_OBJECT(JSON_TAKE("schema", shape_read(r))));
+        responses = json_unless_failed(
+            responses, json_object_set_new(content, JSON_TYPE,
+                                           JSON_OBJECT(JSON_TAKE("schema", shape_read(r)))));
     }
+    return responses;
 }
 
 static json_t *responses_of(const struct endpoint *e, struct description *d)
@@ -117,16 +125,16 @@ static json_t *responses_of(const struct endpoint *e, struct description *d)
     struct shape_reader r = {.at = e->returns, .schemas = d->definitions.schemas};
     json_t *responses = json_object();
     do {
-        put_response(&r, responses);
+        responses = put_response(&r, responses);
     } while (shape_accept(&r, "; "));
     d->failed = d->failed || r.failed || *r.at != '\0';
     if (strcmp(e->method, "GET") == 0) {
-        (void)json_object_update_new(
+        responses = json_with_fields(
             responses,
             JSON_OBJECT(JSON_TAKE("206", JSON_OBJECT(JSON_TEXT("$ref", RESPONSES "Range"))),
                         JSON_TAKE("304", JSON_OBJECT(JSON_TEXT("$ref", RESPONSES "Unchanged")))));
     }
-    (void)json_object_update_new(
+    responses = json_with_fields(
         responses,
         JSON_OBJECT(JSON_TAKE("308", JSON_OBJECT(JSON_TEXT("$ref", RESPONSES "Https"))),
                     JSON_TAKE("default", JSON_OBJECT(JSON_TEXT("$ref", RESPONSES "Error")))));
@@ -143,28 +151,29 @@ static void put_endpoint(const struct endpoint *e, struct description *d)
         method[i] = (char)tolower((unsigned char)e->method[i]);
     }
     bytes_init(&path, 256);
-    put_path(e->path, &path, parameters);
+    parameters = put_path(e->path, &path, parameters);
     json_t *operation =
         JSON_OBJECT(JSON_TEXT("summary", e->about), JSON_TEXT("x-right", api_right_name(e->right)),
                     JSON_TAKE("responses", responses_of(e, d)));
     if (e->right != API_ANYONE) {
-        (void)json_object_set_new(operation, "x-pass", json_boolean(endpoint_takes_pass(e)));
+        operation = json_with_field(operation, "x-pass", json_boolean(endpoint_takes_pass(e)));
     }
-    put_request(e, operation, parameters);
-    (void)json_object_set_new(operation, "parameters", parameters);
-    (void)json_object_set_new(
+    operation = put_request(e, operation, &parameters);
+    operation = json_with_field(operation, "parameters", parameters);
+    operation = json_with_field(
         operation, "security",
         e->right == API_ANYONE
             ? json_array()
             : JSON_LIST(JSON_TAKE(NULL, JSON_OBJECT(JSON_TAKE("session", json_array()))),
                         JSON_TAKE(NULL, JSON_OBJECT(JSON_TAKE("token", json_array()))),
                         JSON_TAKE(NULL, JSON_OBJECT(JSON_TAKE("secret", json_array())))));
-    json_t *item = json_object_getn(paths, (const char *)path.data, path.len);
-    if (item == NULL) {
-        item = json_object();
-        (void)json_object_setn_new(paths, (const char *)path.data, path.len, item);
+    json_t *known = json_object_getn(paths, (const char *)path.data, path.len);
+    json_t *item =
+        json_with_field(known != NULL ? json_incref(known) : json_object(), method, operation);
+    if (json_object_setn_new(paths, (const char *)path.data, path.len, item) != 0 ||
+        bytes_error(&path) != 0) {
+        d->failed = true;
     }
-    (void)json_object_set_new(item, method, operation);
     bytes_close(&path);
 }
 
@@ -276,5 +285,3 @@ const struct endpoint api_openapi[] = {
             "all routes as OpenAPI 3.1", .guard = GUARD_NONE),
     {0},
 };
-
-const struct api_subject api_subject_openapi = {.endpoints = API_ENDPOINTS(api_openapi)};

@@ -11,20 +11,6 @@
 
 /* --- The export --- */
 
-int owned_list_add(struct owned_list *list, json_t *item)
-{
-    if (json_array_append_new(list->items, item) != 0) {
-        return WEIR_ENOMEM;
-    }
-    size_t n = json_array_size(list->items);
-    return n % OWNED_SLICE_ITEMS == 0 || n == list->max;
-}
-
-struct user_slice owned_list_slice(struct owned_list *list)
-{
-    return (struct user_slice){list->req->user.name, &list->in_index, OWNED_SLICE_ITEMS};
-}
-
 /* Takes the value. */
 static bool set_member(struct api_request *req, json_t *answer, const char *name, json_t *value)
 {
@@ -86,10 +72,13 @@ static void export_channel_at_home(struct api_request *req)
     }
 }
 
-const struct api_home_step home_export_user = {
-    .name = "export_user", .run = export_user_at_home, .freshness = FRESH_PARTITION};
+const struct api_home_step home_export_user = {.name = "export_user",
+                                               .run = export_user_at_home,
+                                               .has_large_answer = true,
+                                               .freshness = FRESH_PARTITION};
 const struct api_home_step home_export_channel = {.name = "export_channel",
                                                   .run = export_channel_at_home,
+                                                  .has_large_answer = true,
                                                   .freshness = FRESH_ACCOUNTS,
                                                   .is_slow = true};
 
@@ -159,8 +148,8 @@ static bool export_channels(struct api_request *req, const json_t *channels, jso
 bool owned_export(struct api_request *req, json_t *answer)
 {
     if (json_object_set_new(answer, "channel_data", json_object()) != 0) {
-return api_check(req, WEIR_ENOMEM, "export");
-}
+        return api_check(req, WEIR_ENOMEM, "export");
+    }
     /* Bans and clips have no index across partitions, so each export costs all homes some work. */
     if (api_needs_other_homes(req)) {
         api_start_limit_rate(req, LIMIT_EXPORTS, req->user.name, NULL);

@@ -3,26 +3,8 @@
 #ifndef NODES_API_OWNERSHIP_OWNED_H
 #define NODES_API_OWNERSHIP_OWNED_H
 
+#include "nodes/api/owned_list.h"
 #include "nodes/api/request.h"
-#include "views/user_slices.h"
-
-#define OWNED_SLICE_ITEMS 32
-
-/* A long array of an export, while it is made. */
-struct owned_list {
-    struct api_request *req;
-    json_t *items;
-    size_t max; /* exported_max of its row */
-    /* The position; the row chooses its kind */
-    int64_t before; /* starts with INT64_MAX, the others with 0 */
-    uint64_t after;
-    struct user_index_place in_index;
-    struct private_place in_private;
-};
-/* Takes ownership of the item. 1: the slice is over; else 0 or WEIR_ENOMEM. */
-int owned_list_add(struct owned_list *list, json_t *item);
-/* The next slice of an index of req->user. */
-struct user_slice owned_list_slice(struct owned_list *list);
 
 struct owned_kind {
     const char *name; /* its member in the export */
@@ -61,6 +43,10 @@ bool owned_suspend_channel(struct api_request *req);
 bool owned_erase_user_with(struct api_request *req, void (*on_ensured)(struct api_request *req));
 /* At a home of the closed channel req->name: erases what has arrived too late for its erasure. */
 bool owned_sweep_channel(struct api_request *req);
+
+/* Afterwards, the channel req->name is hidden, accepts nothing new, and can't be restored. A job
+ * finishes its erasure after a failure, and erases what was still on its way. */
+bool channel_begin_erasure(struct api_request *req);
 
 /* --- Entries that the engine erases (owned_entries.c) --- */
 

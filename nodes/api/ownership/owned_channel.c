@@ -1,16 +1,18 @@
 /* What belongs to a channel. */
 #include <inttypes.h>
 
-#include "nodes/api/ownership/owned.h"
-#include "nodes/api/captions/captions.h"
 #include "nodes/api/audiences/audience.h"
+#include "nodes/api/captions/captions.h"
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/channels/look.h"
 #include "nodes/api/channels/pull.h"
 #include "nodes/api/limits.h"
+#include "nodes/api/ownership/owned.h"
+#include "nodes/api/payments/goal.h"
 #include "nodes/api/payments/stopper.h"
 #include "nodes/api/recordings/details.h"
 #include "nodes/api/recordings/editing.h"
+#include "nodes/api/recordings/erasure.h"
 #include "nodes/api/schedule/schedule.h"
 #include "nodes/api/site.h"
 #include "nodes/api/statistics/owned.h"

@@ -1,6 +1,6 @@
 /* What a channel collects for. */
 
-#include "nodes/api/channels/channels.h"
+#include "nodes/api/payments/goal.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/payments/payments.h"
 #include "nodes/api/request.h"

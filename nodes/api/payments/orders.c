@@ -3,13 +3,13 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "nodes/api/ownership/owned.h"
 #include "nodes/api/field_error.h"
 #include "nodes/api/homes.h"
 #include "nodes/api/limits.h"
-#include "nodes/api/shared_bans.h"
+#include "nodes/api/owned_list.h"
 #include "nodes/api/payments/payments.h"
 #include "nodes/api/payments/purchase.h"
+#include "nodes/api/shared_bans.h"
 #include "nodes/homes/homes.h"
 #include "nodes/runtime/json/build.h"
 #include "views/accounts/subscriptions.h"
@@ -224,7 +224,8 @@ static json_t *tiers_json(const struct own_subs *own, const struct ledger_sub *s
     (void)ledger_sub_tiers(own->views, s, own->now_ms, until_ms);
     for (int tier = LEDGER_TIER_MAX; tier >= 1; tier--) {
         if (until_ms[tier - 1] != 0) {
-            list = json_with_element(list, JSON_OBJECT(JSON_INT("tier", tier), JSON_INT("until_ms", until_ms[tier - 1])));
+            list = json_with_element(list, JSON_OBJECT(JSON_INT("tier", tier),
+                                                       JSON_INT("until_ms", until_ms[tier - 1])));
         }
     }
     return list;
@@ -477,13 +478,14 @@ static int add_payment(void *data, const struct ledger_entry *e, const Weir__Led
     }
     json_t *json = payments_amount_json(ledger_record_minor(m), m->currency);
     json = json_with_fields(json, JSON_OBJECT(JSON_TEXT("channel", m->channel),
-                                                   JSON_TEXT("kind", ledger_kind_name(e->kind)),
-                                                   JSON_INT("time_ms", e->append_ms)));
+                                              JSON_TEXT("kind", ledger_kind_name(e->kind)),
+                                              JSON_INT("time_ms", e->append_ms)));
     if (e->kind == LEDGER_TIP) {
         json = json_with_fields(json, JSON_OBJECT(JSON_TEXT("text", m->tip->text),
-                                                       JSON_FLAG("anonymous", m->tip->anonymous)));
+                                                  JSON_FLAG("anonymous", m->tip->anonymous)));
     } else {
-        json = json_with_fields(json, JSON_OBJECT(
+        json = json_with_fields(
+            json, JSON_OBJECT(
                       JSON_TEXT("to", e->after.user), JSON_INT("tier", e->tier),
                       JSON_INT("months", e->months),
                       JSON_FLAG("anonymous", e->kind == LEDGER_PAYMENT && m->payment->anonymous)));

@@ -8,9 +8,6 @@
 #include "nodes/api/payments/stripe_unbooked.h"
 #include "nodes/api/subject.h"
 
-extern const struct endpoint api_ledger[], api_payments[], api_payments_stripe[],
-    api_payments_test[], api_payments_admin[], api_earnings[], api_payee[], api_paid[], api_goal[];
-
 static int start(struct api *api, struct error *err)
 {
     api->payment_provider =
@@ -38,9 +35,6 @@ static void release(struct api *api)
 }
 
 const struct api_subject api_subject_payments = {
-    .endpoints = API_ENDPOINTS(api_ledger, api_payments, api_payments_stripe, api_payments_test,
-                               api_payments_admin, api_earnings, api_payee, api_paid, api_goal,
-                               api_payments_unbooked),
     .jobs =
         API_JOBS(&job_stop_plans_of_user, &job_fetch_payments, &job_book_event, &job_refund_trial),
     .home_steps = API_HOME_STEPS(&home_purchases, &home_grant, &home_refund, &home_subs,

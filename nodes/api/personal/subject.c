@@ -1,8 +1,6 @@
 #include "nodes/api/subject.h"
 #include "nodes/api/homes.h"
 
-extern const struct endpoint api_news[], api_own_channels[], api_positions[], api_signal[],
-    api_ties[], api_upcoming[];
 extern const struct api_home_step home_history, home_judge_channels, home_positions;
 
 static void release(struct api *api)
@@ -11,8 +9,6 @@ static void release(struct api *api)
 }
 
 const struct api_subject api_subject_personal = {
-    .endpoints = API_ENDPOINTS(api_news, api_own_channels, api_positions, api_signal, api_ties,
-                               api_upcoming),
     .home_steps = API_HOME_STEPS(&home_history, &home_judge_channels, &home_positions),
     .release = release,
 };

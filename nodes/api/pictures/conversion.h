@@ -11,9 +11,6 @@ struct conversion_kind {
     const char *too_big, *unreadable; /* error texts */
 };
 
-/* To a WebP with the size of an offline picture. In artwork.c. */
-extern const struct conversion_kind artwork_screen_conversion;
-
 /* Converts the request's body, waits for that, and charges the result to a budget
  * (budget/budget.h). The result belongs to the request. False: the request is answered. */
 bool conversion_run(struct api_request *req, const struct conversion_kind *kind,

@@ -8,9 +8,10 @@
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/channels/encoder_hold.h"
 #include "nodes/api/limits.h"
-#include "nodes/api/staff/staff.h"
 #include "nodes/api/recordings/editing.h"
+#include "nodes/api/recordings/erasure.h"
 #include "nodes/api/request.h"
+#include "nodes/api/staff/staff.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/services/video/recording_json.h"
 #include "nodes/site/hold.h"
@@ -203,17 +204,6 @@ static int take_first(void *data, const struct lifecycle_broadcast *b)
 {
     *(struct lifecycle_broadcast *)data = *b;
     return 1;
-}
-
-static int take_first_streamed(void *data, const struct lifecycle_broadcast *b)
-{
-    return lifecycle_is_upload(b) ? 0 : take_first(data, b);
-}
-
-int channel_newest_broadcast(const struct api_request *req, struct lifecycle_broadcast *ret)
-{
-    *ret = (struct lifecycle_broadcast){0};
-    return lifecycle_broadcasts_with_trash(req->views, req->name, take_first_streamed, ret);
 }
 
 /* Ends the running broadcast, or else deletes one. False: none is left, or it was answered. */

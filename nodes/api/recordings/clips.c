@@ -3,11 +3,11 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "nodes/api/audiences/audience.h"
-#include "nodes/api/channels/channels.h"
+#include "nodes/api/access/access.h"
 #include "nodes/api/homes.h"
-#include "nodes/api/staff/staff.h"
 #include "nodes/api/recordings/editing.h"
+#include "nodes/api/recordings/erasure.h"
+#include "nodes/api/staff/staff.h"
 #include "nodes/runtime/channel_owner.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/services/journal/published.h"

@@ -2,9 +2,10 @@
  * is erased. So the fold knows at a deletion whether a job must erase one. */
 #include "nodes/services/video/thumbnail.h"
 
-#include "nodes/api/pictures/conversion.h"
+#include "nodes/api/channels/look.h"
 #include "nodes/api/jobs.h"
 #include "nodes/api/limits.h"
+#include "nodes/api/pictures/conversion.h"
 #include "nodes/api/recordings/details.h"
 
 static uint64_t broadcast_of(const struct api_request *req)

@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <sys/param.h>
 
+#include "nodes/api/access/access.h"
 #include "nodes/api/accounts/session.h"
-#include "nodes/api/audiences/audience.h"
 #include "nodes/api/schedule/audience.h"
 #include "nodes/api/schedule/feed_code.h"
 #include "nodes/api/schedule/ical.h"

@@ -3,9 +3,6 @@
 #include "nodes/api/schedule/reminders.h"
 #include "nodes/api/subject.h"
 
-extern const struct endpoint api_schedule[], api_calendar[], api_reminders[], api_holidays[],
-    api_event_dates[];
-
 static int start(struct api *api, struct error *err)
 {
     int rc = zones_new(api->node->env, &api->zones, err);
@@ -27,8 +24,6 @@ static void release(struct api *api)
 }
 
 const struct api_subject api_subject_schedule = {
-    .endpoints =
-        API_ENDPOINTS(api_schedule, api_calendar, api_reminders, api_holidays, api_event_dates),
     .start = start,
     .stop = stop,
     .release = release,

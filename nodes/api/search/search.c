@@ -183,7 +183,6 @@ bool search_start_names_in_language(struct api_request *req, const char *languag
 }
 
 const struct api_subject api_subject_search = {
-    .endpoints = API_ENDPOINTS(api_search),
     .home_steps = API_HOME_STEPS(&home_search_rights),
     .start = search_start,
     .stop = search_stop,

@@ -6,8 +6,6 @@
 #include "nodes/api/sso/provider.h"
 #include "nodes/api/sso/sweep.h"
 
-extern const struct endpoint api_sso_logout[];
-
 static int start(struct api *api, struct error *err)
 {
     struct transfers *transfers = api->node->transfers;
@@ -37,7 +35,6 @@ static void release(struct api *api)
 }
 
 const struct api_subject api_subject_sso = {
-    .endpoints = API_ENDPOINTS(api_sso_logout),
     .start = start,
     .stop = stop,
     .release = release,

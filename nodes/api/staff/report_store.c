@@ -7,7 +7,7 @@
 #include <sodium.h>
 
 #include "base/text/strbuf.h"
-#include "nodes/api/ownership/owned.h"
+#include "nodes/api/owned_list.h"
 #include "nodes/runtime/json/build.h"
 
 #define CONTENT_MAX   16384

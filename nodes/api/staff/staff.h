@@ -2,13 +2,8 @@
 #ifndef NODES_API_STAFF_STAFF_H
 #define NODES_API_STAFF_STAFF_H
 
-#include "nodes/api/request.h"
-#include "views/accounts/standing.h"
+#include "nodes/api/reason.h"
 
-#define REASON_FIELD OPTIONAL("reason", STRING, .max = ACCOUNT_REASON_MAX, PRINTABLE, DEFERRED)
-
-/* False if the user acts with a role in the channel. */
-bool staff_is_acting(const struct api_request *req);
 /* Records the request's action with its author and the member `reason`, unless the user acts with a
  * role in the channel. Call it once the request is known to be valid. Unused texts are "". */
 bool staff_record(struct api_request *req, const char *action, const char *user,
@@ -16,7 +11,5 @@ bool staff_record(struct api_request *req, const char *action, const char *user,
 /* The same, in parallel with the change that it is about. */
 void staff_start_record(struct api_request *req, const char *action, const char *user,
                         const char *channel, const char *target);
-/* It runs before every endpoint. A `reason` refused later would leave a change unrecorded. */
-void staff_check_reason(struct api_request *req);
 
 #endif

@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "nodes/api/list.h"
+#include "nodes/api/request.h"
 #include "nodes/api/statistics/page.h"
-#include "nodes/api/subject.h"
 #include "nodes/runtime/json/build.h"
 
 #define PAGE_DEFAULT      100
@@ -118,5 +118,3 @@ const struct endpoint api_statistics[] = {
             "watch time, viewers, follows and income of each month", .catch_up = WITH_LIFECYCLE),
     {0},
 };
-
-const struct api_subject api_subject_statistics = {.endpoints = API_ENDPOINTS(api_statistics)};

@@ -9,9 +9,8 @@
 #include "base/crc32c.h"
 #include "base/text/strbuf.h"
 #include "net/http/preflight.h"
-#include "nodes/api/limits.h"
 #include "nodes/api/budget/budget.h"
-#include "nodes/api/subject.h"
+#include "nodes/api/limits.h"
 #include "nodes/api/uploads/download.h"
 #include "nodes/api/uploads/json.h"
 #include "nodes/api/uploads/probe.h"
@@ -595,5 +594,3 @@ const struct endpoint api_uploads[] = {
             .catch_up = WITH_LIFECYCLE),
     {0},
 };
-
-const struct api_subject api_subject_uploads = {.endpoints = API_ENDPOINTS(api_uploads)};

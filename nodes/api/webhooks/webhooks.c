@@ -65,7 +65,6 @@ bool webhooks_announce_report(struct api_request *req, const struct report *repo
 }
 
 const struct api_subject api_subject_webhooks = {
-    .endpoints = API_ENDPOINTS(api_webhooks),
     .start = webhooks_start,
     .stop = webhooks_stop,
 };
