@@ -12,6 +12,7 @@
 #include <openssl/rand.h>
 #include <sodium.h>
 
+#include "net/json/grow.h"
 #include "net/json/text.h"
 
 #define CURVE        "P-256"
@@ -213,7 +214,7 @@ bool push_token(EVP_PKEY *key, const char *origin, int64_t expires_s, const char
     uint8_t signature[2 * NUMBER_SIZE];
     json_t *json = json_pack("{s:s, s:I}", "aud", origin, "exp", (json_int_t)expires_s);
     if (contact[0] != '\0') {
-        (void)json_object_set_new(json, "sub", json_string(contact));
+        json = json_with_field(json, "sub", json_string(contact));
     }
     char *claims = json != NULL ? json_to_text(json, JSON_COMPACT) : NULL;
     json_decref(json);

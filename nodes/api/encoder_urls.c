@@ -7,6 +7,7 @@
 #include "base/text/strbuf.h"
 #include "base/text/url.h"
 #include "config/site_move.h"
+#include "net/json/grow.h"
 #include "net/tls_trust.h"
 #include "nodes/homes/homes.h"
 #include "nodes/services/encoders/whip.h"
@@ -111,10 +112,11 @@ json_t *encoder_urls(const struct api_request *req)
     const struct input secure = rtmps_input(node->config, node->self);
     const struct input plain = rtmp_input(node->config, node->self);
     json_t *list = json_array();
-    json_array_append_new(list, url_of(req, &plain, "/live"));
+    list = json_with_element(list, url_of(req, &plain, "/live"));
     if (is_offered(&secure)) {
         size_t place = is_rtmps_usable(req, node->self) ? 0 : 1;
-        json_array_insert_new(list, place, url_of(req, &secure, "/live"));
+        list = json_unless_failed(
+            list, json_array_insert_new(list, place, url_of(req, &secure, "/live")));
     }
     return list;
 }

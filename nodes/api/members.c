@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "net/json/grow.h"
 #include "nodes/api/homes.h"
 
 #define BLANKS " \t\r\n"
@@ -97,7 +98,7 @@ void api_refuse(struct api_request *req, const char *name, const char *code, con
     json_t *failure = field_failure(&field, rule != RULE_NONE ? rule : RULE_FORMAT, code);
     va_list args;
     va_start(args, fmt);
-    (void)json_object_set_new(failure, "message", api_message(fmt, args));
+    failure = json_with_field(failure, "message", api_message(fmt, args));
     va_end(args);
     api_reply(req, 400, failure);
 }

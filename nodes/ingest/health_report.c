@@ -4,6 +4,7 @@
 
 #include <jansson.h>
 
+#include "net/json/grow.h"
 #include "net/json/text.h"
 #include "nodes/ingest/advice.h"
 #include "proto/calls/api.pb-c.h"
@@ -40,9 +41,9 @@ static json_t *advice_json(const struct health_figures *f)
         json_t *o =
             json_pack("{s:s, s:s}", "code", all[i].code, "level", advice_level_name(all[i].level));
         if (all[i].value >= 0) {
-            (void)json_object_set_new(o, "value", json_real(all[i].value));
+            o = json_with_field(o, "value", json_real(all[i].value));
         }
-        (void)json_array_append_new(list, o);
+        list = json_with_element(list, o);
     }
     return list;
 }
@@ -63,7 +64,7 @@ void health_respond(struct incoming *call, const struct health *h, int64_t now_m
                   audio_json(h), "bitrate", (json_int_t)f.bps, "keyframe_interval_s",
                   f.key_ms > 0 ? json_real(f.key_ms / 1e3) : json_null(), "lost_frames",
                   lost_json(&f), "gaps", (int)f.gaps, "advice", advice_json(&f));
-    (void)json_object_update_new(o, more);
+    o = json_with_fields(o, more);
     Weir__EncoderHealthReply reply = WEIR__ENCODER_HEALTH_REPLY__INIT;
     reply.json = o != NULL ? json_to_text(o, JSON_COMPACT | JSON_REAL_PRECISION(12)) : NULL;
     json_decref(o);

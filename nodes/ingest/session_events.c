@@ -1,6 +1,7 @@
 /* What a session does on records of the log and on questions of other nodes. */
 #include <string.h>
 
+#include "net/json/grow.h"
 #include "nodes/ingest/health_report.h"
 #include "nodes/ingest/session_priv.h"
 #include "nodes/site/hold.h"
@@ -277,21 +278,22 @@ bool session_on_standby(struct session *s, const char *channel, enum rank rank, 
 }
 
 /* Clients of 0.4 look for a full disk in the refusal. It is not stored, which would need space. */
-static void add_gap(const struct session *s, json_t *health)
+static json_t *add_gap(const struct session *s, json_t *health)
 {
     static const char full[] = "The server's disk is full: the stream is not being recorded. "
                                "Its operator has to delete recordings.";
     if (s->gap == GAP_NONE) {
-        return;
+        return health;
     }
-    (void)json_object_set_new(
+    health = json_with_field(
         health, "recording",
         json_pack("{s:s, s:s}", "state", "stopped", "reason", recording_gap_name(s->gap)));
     if (s->gap == GAP_NO_SPACE) {
-        (void)json_object_set_new(
+        health = json_with_field(
             health, "refusal",
             json_pack("{s:s, s:I}", "reason", full, "at_ms", (json_int_t)s->gap_since_ms));
     }
+    return health;
 }
 
 void session_report(const struct session *s, struct incoming *call)
@@ -302,6 +304,6 @@ void session_report(const struct session *s, struct incoming *call)
                   s->publisher->ops->protocol, "backup_ready", s->successor_ticks[RANK_BACKUP] > 0,
                   "second_encoder", s->successor_ticks[RANK_PRIMARY] > 0, "restream",
                   outputs_json(s->outputs), "unpublished_s", (double)unpublished_ms / 1000);
-    add_gap(s, more);
+    more = add_gap(s, more);
     health_respond(call, &s->health, (int64_t)(env_now_ns(s->node->env) / 1000000), more);
 }

@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "base/logging.h"
+#include "net/json/grow.h"
 #include "net/json/text.h"
 #include "nodes/homes/homes.h"
 #include "nodes/runtime/calls/calls.h"
@@ -53,13 +54,12 @@ static json_t *own_json(const struct config *c)
                   (json_int_t)c->s3_after_ms, "accounts.signup", (json_int_t)c->accounts_signup,
                   "payments.provider", c->payments_provider, "payments.prices", c->payments_prices,
                   "payments.share", (json_int_t)c->payments_share, "site.url", c->site_url);
-    (void)json_object_set_new(own, CHAT_RETENTION,
-                              json_integer(site_limits_configured(c).chat_retain_ms));
-    (void)json_object_set_new(own, "kafka.events", json_integer(c->kafka_events));
-    (void)json_object_set_new(own, "accounts.watch_history",
-                              json_integer(c->accounts_watch_history));
-    (void)json_object_set_new(own, "accounts.watch_history_days",
-                              json_integer(c->accounts_watch_history_days));
+    own = json_with_field(own, CHAT_RETENTION,
+                          json_integer(site_limits_configured(c).chat_retain_ms));
+    own = json_with_field(own, "kafka.events", json_integer(c->kafka_events));
+    own = json_with_field(own, "accounts.watch_history", json_integer(c->accounts_watch_history));
+    own = json_with_field(own, "accounts.watch_history_days",
+                          json_integer(c->accounts_watch_history_days));
     return own;
 }
 

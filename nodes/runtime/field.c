@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/text/strbuf.h"
+#include "net/json/grow.h"
 #include "views/text.h"
 
 static const struct {
@@ -147,7 +148,7 @@ static json_t *choices_json(const struct field *field)
 {
     json_t *choices = json_array();
     for (size_t i = 0; i < field->n_choices; i++) {
-        (void)json_array_append_new(choices, json_string(field->choices[i]));
+        choices = json_with_element(choices, json_string(field->choices[i]));
     }
     return choices;
 }
@@ -186,10 +187,10 @@ static json_t *explain(const struct field *field, enum field_rule rule, struct s
         return json_pack("{s:o}", "choices", choices_json(field));
     case RULE_PRINTABLE:
         strbuf_put(out, "control characters are not allowed");
-        return NULL;
+        return json_object();
     default:
         strbuf_put(out, rule == RULE_REQUIRED ? "missing" : "invalid");
-        return NULL;
+        return json_object();
     }
 }
 
@@ -208,7 +209,7 @@ json_t *field_failure(const struct field *field, enum field_rule rule, const cha
     json_t *failure =
         json_pack("{s:s, s:s++, s:s, s:s}", "error", code != NULL ? code : "malformed", "message",
                   field->name, ": ", reason, "field", field->name, "rule", rules[rule]);
-    (void)json_object_update_new(failure, values);
+    failure = json_with_fields(failure, values);
     return failure;
 }
 
@@ -223,13 +224,13 @@ json_t *field_schema(const struct field *field)
     enum field_type type = field->type == FIELD_STRINGS ? FIELD_STRING : field->type;
     json_t *schema = json_pack("{s:s}", "type", types[type].name);
     if (type == FIELD_INTEGER || field->min > 0) {
-        (void)json_object_set_new(schema, keywords[type][0], json_integer(field->min));
+        schema = json_with_field(schema, keywords[type][0], json_integer(field->min));
     }
     if ((type == FIELD_INTEGER || field->max > 0) && field->max != INT64_MAX) {
-        (void)json_object_set_new(schema, keywords[type][1], json_integer(max_of(field)));
+        schema = json_with_field(schema, keywords[type][1], json_integer(max_of(field)));
     }
     if (field->n_choices > 0) {
-        (void)json_object_set_new(schema, "enum", choices_json(field));
+        schema = json_with_field(schema, "enum", choices_json(field));
     }
     if (field->type != FIELD_STRINGS) {
         return schema;

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "net/json/grow.h"
 #include "nodes/site/audience/right.h"
 #include "views/accounts/accounts.h"
 #include "views/accounts/standing.h"
@@ -95,30 +96,32 @@ size_t site_pages_present(const struct node *node, const char *ret_names[SITE_PA
 
 /* --- For the page --- */
 
-static void add_pages(const struct node *node, json_t *site)
+static json_t *add_pages(const struct node *node, json_t *site)
 {
     json_t *names = json_array();
     const char *present[SITE_PAGES];
     size_t n = site_pages_present(node, present);
     for (size_t i = 0; i < n; i++) {
-        (void)json_array_append_new(names, json_string(present[i]));
+        names = json_with_element(names, json_string(present[i]));
     }
-    if (json_array_size(names) > 0) {
-        (void)json_object_set(site, "pages", names);
+    if (n > 0) {
+        site = json_with_field(site, "pages", json_incref(names));
     }
     json_decref(names);
+    return site;
 }
 
 /* While that channel is closed, suspended or not listed, the home page lists the live channels. */
-static void add_home_channel(const struct node *node, json_t *site)
+static json_t *add_home_channel(const struct node *node, json_t *site)
 {
     struct site_value name;
     struct account_channel channel;
     if (site_setting_get(node, "home_channel", &name) &&
         accounts_channel(node->views, name.text, &channel) == 0 &&
         watch_site_lists_channel(node->views, name.text)) {
-        (void)json_object_set_new(site, "home_channel", json_string(name.text));
+        site = json_with_field(site, "home_channel", json_string(name.text));
     }
+    return site;
 }
 
 json_t *site_public_json(const struct node *node)
@@ -127,10 +130,10 @@ json_t *site_public_json(const struct node *node)
     for (enum site_image image = SITE_LOGO; image < SITE_IMAGES; image++) {
         char path[SITE_IMAGE_PATH_SIZE];
         if (site_image_path(node, image, path)) {
-            (void)json_object_set_new(site, site_images[image].field, json_string(path));
+            site = json_with_field(site, site_images[image].field, json_string(path));
         }
     }
-    add_pages(node, site);
-    add_home_channel(node, site);
+    site = add_pages(node, site);
+    site = add_home_channel(node, site);
     return site;
 }

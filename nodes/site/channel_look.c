@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "net/json/grow.h"
+
 #define AVATAR "avatar"
 
 const struct channel_setting channel_address_setting = {.name = "address", .type = SETTING_LINE};
@@ -38,7 +40,7 @@ json_t *channel_artwork_json(struct views *views, const char *channel)
         Weir__PrivateRecord *r = NULL;
         channel_artwork_name(channel, *kind, name);
         if (private_get(views, PRIVATE_BODY(ARTWORK), name, &r) == 0) {
-            (void)json_object_set_new(urls, *kind, artwork_url(channel, *kind, r));
+            urls = json_with_field(urls, *kind, artwork_url(channel, *kind, r));
             weir__private_record__free_unpacked(r, NULL);
         }
     }
@@ -61,27 +63,29 @@ int channel_shown_name(struct views *views, const char *channel,
     return 0;
 }
 
-void channel_identity_add(struct views *views, const char *channel, json_t *object)
+json_t *channel_identity_add(struct views *views, const char *channel, json_t *object)
 {
     char text[SHOWN_NAME_BYTES_MAX + 1], name[PRIVATE_NAME_MAX + 1];
     Weir__PrivateRecord *r = NULL;
     if (channel_shown_name(views, channel, text) == 0) {
-        (void)json_object_set_new(object, "channel_shown_name", json_string(text));
+        object = json_with_field(object, "channel_shown_name", json_string(text));
     }
     channel_artwork_name(channel, AVATAR, name);
     if (private_get_so_far(views, PRIVATE_BODY(ARTWORK), name, &r) == 0) {
-        (void)json_object_set_new(object, "channel_avatar", artwork_url(channel, AVATAR, r));
+        object = json_with_field(object, "channel_avatar", artwork_url(channel, AVATAR, r));
         weir__private_record__free_unpacked(r, NULL);
     }
+    return object;
 }
 
-void channel_byline_add(struct views *views, const char *channel, json_t *object)
+json_t *channel_byline_add(struct views *views, const char *channel, json_t *object)
 {
     struct account_channel account;
     if (accounts_channel(views, channel, &account) == 0) {
-        shown_name_add(views, account.owner, object, "shown_name");
-        channel_identity_add(views, channel, object);
+        object = shown_name_add(views, account.owner, object, "shown_name");
+        object = channel_identity_add(views, channel, object);
     }
+    return object;
 }
 
 bool channel_identity_changes(const struct view_event *event, char ret_channel[NAME_LEN_MAX + 1])
@@ -102,19 +106,20 @@ bool channel_identity_changes(const struct view_event *event, char ret_channel[N
     return r->body_case == PRIVATE_BODY(ARTWORK) && strcmp(suffix, "." AVATAR) == 0;
 }
 
-void channel_look_add(const struct node *node, const struct account_channel *channel,
-                      json_t *object)
+json_t *channel_look_add(const struct node *node, const struct account_channel *channel,
+                         json_t *object)
 {
     char address[NAME_LEN_MAX + 1];
     channel_address(node, channel->name, address);
     if (strcmp(address, channel->name) != 0) {
-        (void)json_object_set_new(object, "address", json_string(address));
+        object = json_with_field(object, "address", json_string(address));
     }
     json_t *artwork = channel_artwork_json(node->views, channel->name);
-    if (json_object_size(artwork) > 0) {
-        (void)json_object_set(object, "artwork", artwork);
+    if (artwork == NULL || json_object_size(artwork) > 0) {
+        object = json_with_field(object, "artwork", json_incref(artwork));
     }
     json_decref(artwork);
-    channel_identity_add(node->views, channel->name, object);
-    shown_name_add(node->views, channel->owner, object, "owner_shown_name");
+    object = channel_identity_add(node->views, channel->name, object);
+    object = shown_name_add(node->views, channel->owner, object, "owner_shown_name");
+    return object;
 }

@@ -26,16 +26,17 @@ json_t *channel_artwork_json(struct views *views, const char *channel);
 /* WEIR_ENOTFOUND: it has none. Any error leaves ret_text unchanged. */
 int channel_shown_name(struct views *views, const char *channel,
                        char ret_text[SHOWN_NAME_BYTES_MAX + 1]);
-/* Adds `channel_shown_name` and `channel_avatar`, if it has them. `object` may be NULL. */
-void channel_identity_add(struct views *views, const char *channel, json_t *object);
+/* Adds `channel_shown_name` and `channel_avatar`, if it has them. Takes `object`, and
+ * returns it or NULL. */
+json_t *channel_identity_add(struct views *views, const char *channel, json_t *object);
 /* For a row of a list across channels: the same, and the owner's `shown_name`. */
-void channel_byline_add(struct views *views, const char *channel, json_t *object);
+json_t *channel_byline_add(struct views *views, const char *channel, json_t *object);
 /* For listeners of VIEW_PRIVATE. True: the record changes this channel's name or avatar. */
 bool channel_identity_changes(const struct view_event *event, char ret_channel[NAME_LEN_MAX + 1]);
 
 /* Adds the identity, `address`, `artwork` and `owner_shown_name`, as far as the channel has them.
- * `object` may be NULL. */
-void channel_look_add(const struct node *node, const struct account_channel *channel,
-                      json_t *object);
+ * Takes `object`, and returns it or NULL. */
+json_t *channel_look_add(const struct node *node, const struct account_channel *channel,
+                         json_t *object);
 
 #endif

@@ -7,6 +7,7 @@
 #include "config/ladder.h"
 #include "config/languages.h"
 #include "media/rtmp/flv.h"
+#include "net/json/grow.h"
 #include "nodes/site/audience/embedding.h"
 #include "nodes/site/audience/paywall.h"
 
@@ -303,7 +304,7 @@ json_t *channel_settings_json(const struct node *node, const char *channel, bool
     for (const struct channel_setting *s = channel_settings; s->name != NULL; s++) {
         if (s->is_public || !only_public) {
             channel_setting_get(node, s, channel, &value);
-            (void)json_object_set_new(all, s->name, channel_setting_json(s, &value));
+            all = json_with_field(all, s->name, channel_setting_json(s, &value));
         }
     }
     return all;

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <utf8proc.h>
 
+#include "net/json/grow.h"
 #include "nodes/site/gate/text.h"
 #include "nodes/site/gate/words.h"
 #include "views/accounts/private.h"
@@ -138,12 +139,13 @@ void shown_name_label_of(struct views *views, const char *user,
     shown_name_label(shown_name_of(views, user, &name) ? name.text : "", user, ret_label);
 }
 
-void shown_name_add(struct views *views, const char *user, json_t *object, const char *member)
+json_t *shown_name_add(struct views *views, const char *user, json_t *object, const char *member)
 {
     struct shown_name name;
     if (shown_name_of(views, user, &name)) {
-        (void)json_object_set_new(object, member, json_string(name.text));
+        object = json_with_field(object, member, json_string(name.text));
     }
+    return object;
 }
 
 bool shown_name_changes(const struct view_event *event, char ret_user[NAME_LEN_MAX + 1])

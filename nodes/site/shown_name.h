@@ -34,8 +34,8 @@ bool shown_name_of(struct views *views, const char *user, struct shown_name *ret
 /* The label of that and the user's name. */
 void shown_name_label_of(struct views *views, const char *user,
                          char ret_label[SHOWN_NAME_LABEL_SIZE]);
-/* Adds the shown name as `member`, if there is one. `object` may be NULL. */
-void shown_name_add(struct views *views, const char *user, json_t *object, const char *member);
+/* Adds the shown name as `member`, if there is one. Takes `object`, and returns it or NULL. */
+json_t *shown_name_add(struct views *views, const char *user, json_t *object, const char *member);
 /* For listeners of VIEW_PRIVATE. True: the record changes the name of this user. */
 bool shown_name_changes(const struct view_event *event, char ret_user[NAME_LEN_MAX + 1]);
 

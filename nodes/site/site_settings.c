@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "net/json/grow.h"
 #include "nodes/site/channel_settings.h"
 #include "nodes/site/policy/policy.h"
 #include "nodes/site/policy/sso.h"
@@ -152,7 +153,7 @@ json_t *site_settings_json(const struct node *node, bool only_public)
             continue;
         }
         if (site_setting_get(node, s->name, &value) || !only_public) {
-            (void)json_object_set_new(all, s->name, json_string(value.text));
+            all = json_with_field(all, s->name, json_string(value.text));
         }
     }
     return all;

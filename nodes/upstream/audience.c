@@ -6,6 +6,7 @@
 
 #include "base/limits/lru.h"
 #include "base/metrics.h"
+#include "net/json/grow.h"
 #include "nodes/upstream/control.h"
 #include "nodes/upstream/places.h"
 #include "nodes/upstream/sketch.h"
@@ -123,7 +124,7 @@ static void on_report_due(struct env_timer *timer)
         }
         json_t *hashes = sketch_to_json(&ch->seen, sketch_limit(ch->viewers));
         values += 2 + json_array_size(hashes);
-        (void)json_object_set_new(channels, ch->name, hashes);
+        channels = json_with_field(channels, ch->name, hashes);
         persons += end_period(ch);
         if (values >= MESSAGE_VALUES) {
             send_report(a, channels);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "config/relay.h"
+#include "net/json/grow.h"
 #include "nodes/upstream/link.h"
 
 /* --- Entries --- */
@@ -17,14 +18,17 @@ static json_t *flag_json(bool is_set)
 /* Relays of 0.3 know no drain, but steer nobody to an unlinked relay. */
 json_t *relay_entry_json(const struct relay_entry *e)
 {
-    return json_pack("{s:s, s:s, s:s, s:s, s:s, s:i, s:b, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*}",
-                     "name", e->name, "region", e->region, "upstream_region", e->upstream_region,
-                     "public", e->public_url, "announcement", e->announcement, "load", e->load,
-                     "overloaded", e->overloaded, "unlinked",
-                     flag_json(e->unlinked || relay_is_draining(e)), "unreachable",
-                     flag_json(e->unreachable), "trusted", flag_json(e->trusted), "drained",
-                     flag_json(e->drained), "stopping", flag_json(e->stopping), "uplink_mbit",
-                     e->uplink_mbit > 0 ? json_integer(e->uplink_mbit) : NULL);
+    json_t *json =
+        json_pack("{s:s, s:s, s:s, s:s, s:s, s:i, s:b, s:o*, s:o*, s:o*, s:o*, s:o*}", "name",
+                  e->name, "region", e->region, "upstream_region", e->upstream_region, "public",
+                  e->public_url, "announcement", e->announcement, "load", e->load, "overloaded",
+                  e->overloaded, "unlinked", flag_json(e->unlinked || relay_is_draining(e)),
+                  "unreachable", flag_json(e->unreachable), "trusted", flag_json(e->trusted),
+                  "drained", flag_json(e->drained), "stopping", flag_json(e->stopping));
+    if (e->uplink_mbit > 0) {
+        json = json_with_field(json, "uplink_mbit", json_integer(e->uplink_mbit));
+    }
+    return json;
 }
 
 bool relay_entry_parse(const json_t *json, struct relay_entry *ret_entry)

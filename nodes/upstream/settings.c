@@ -7,6 +7,7 @@
 #include "config/move/json.h"
 #include "config/table.h"
 #include "net/http/relayed.h"
+#include "net/json/grow.h"
 
 /* Numbers and addresses that viewers may know. The limits of a machine are the relay's own. */
 static const char *const names[] = {
@@ -41,7 +42,7 @@ json_t *relay_settings_json(const struct config *config)
 {
     json_t *settings = json_object();
     for (size_t i = 0; i < N_NAMES; i++) {
-        (void)json_object_set_new(settings, names[i], value_of(spec_of(names[i]), config));
+        settings = json_with_field(settings, names[i], value_of(spec_of(names[i]), config));
     }
     return settings;
 }

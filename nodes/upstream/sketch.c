@@ -3,6 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "net/json/grow.h"
+
 void sketch_close(struct sketch *s)
 {
     free(s->least);
@@ -127,7 +129,7 @@ json_t *sketch_to_json(const struct sketch *s, uint64_t limit)
 {
     json_t *list = json_array();
     for (uint32_t i = 0; i < s->n && s->least[i] <= limit; i++) {
-        json_array_append_new(list, json_integer((json_int_t)(s->least[i] >> 1)));
+        list = json_with_element(list, json_integer((json_int_t)(s->least[i] >> 1)));
     }
     return list;
 }

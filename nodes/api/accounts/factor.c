@@ -177,9 +177,10 @@ static void store_with_recovery(struct api_request *req, const Weir__PrivateFact
         seal_code(&req->api->seal, "recovery", code, hashes[i]);
         list[i] = hashes[i];
         if (json_array_append_new(codes,
-                                    json_sprintf("%.4s-%.4s-%.4s", code, code + 4, code + 8)) != 0) {
-(void)api_check(req, WEIR_ENOMEM, "codes");return;
-}
+                                  json_sprintf("%.4s-%.4s-%.4s", code, code + 4, code + 8)) != 0) {
+            (void)api_check(req, WEIR_ENOMEM, "codes");
+            return;
+        }
     }
     f.confirmed = true;
     f.recovery = list;

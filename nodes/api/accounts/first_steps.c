@@ -27,14 +27,15 @@ static int stop_at_group(void *unused, const struct account_group *group)
     return 1;
 }
 
-static void add_step(json_t *steps, const char *name, bool is_done, bool is_optional)
+static json_t *add_step(json_t *steps, const char *name, bool is_done, bool is_optional)
 {
-    (void)json_array_append_new(steps,
-                                JSON_OBJECT(JSON_TEXT("name", name), JSON_FLAG("done", is_done),
-                                            JSON_FLAG("optional", is_optional)));
+    steps =
+        json_with_element(steps, JSON_OBJECT(JSON_TEXT("name", name), JSON_FLAG("done", is_done),
+                                             JSON_FLAG("optional", is_optional)));
+    return steps;
 }
 
-static int add_steps(const struct api_request *req, bool is_school, json_t *steps)
+static int add_steps(const struct api_request *req, bool is_school, json_t *all)
 {
     const struct node *node = req->node;
     struct account_audience site;
@@ -48,18 +49,21 @@ static int add_steps(const struct api_request *req, bool is_school, json_t *step
     }
     bool has_pages = is_set(node, "page.terms") && is_set(node, "page.privacy");
     bool has_signup = is_set(node, "signup") || policy_signup(node) != CONFIG_SIGNUP_CLOSED;
-    add_step(steps, "look", is_set(node, "name"), false);
-    add_step(steps, "pages", has_pages, false);
-    add_step(steps, "signup", has_signup, false);
+    json_t *steps = add_step(json_incref(all), "look", is_set(node, "name"), false);
+    steps = add_step(steps, "pages", has_pages, false);
+    steps = add_step(steps, "signup", has_signup, false);
     if (is_school) {
-        add_step(steps, "group", accounts_groups_of(req->views, "", stop_at_group, NULL) > 0, true);
+        steps = add_step(steps, "group",
+                         accounts_groups_of(req->views, "", stop_at_group, NULL) > 0, true);
     } else {
-        add_step(steps, "prices", req->api->payments != NULL, true);
+        steps = add_step(steps, "prices", req->api->payments != NULL, true);
     }
-    add_step(steps, "channel", channels > 0, false);
-    add_step(steps, "privacy", audience_is_protected(site.level), !is_school);
-    add_step(steps, "mail", node->config->mail_server[0] != '\0', true);
-    return 0;
+    steps = add_step(steps, "channel", channels > 0, false);
+    steps = add_step(steps, "privacy", audience_is_protected(site.level), !is_school);
+    steps = add_step(steps, "mail", node->config->mail_server[0] != '\0', true);
+    rc = steps != NULL ? 0 : WEIR_ENOMEM;
+    json_decref(steps);
+    return rc;
 }
 
 static void get_first_steps(struct api_request *req)

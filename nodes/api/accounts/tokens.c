@@ -119,7 +119,7 @@ static int add_token(void *data, const struct account_token *t)
     json_t *scopes = json_array();
     account_token_id(t->hash, id);
     for (uint32_t i = 0; i < t->n_scopes; i++) {
-        json_array_append_new(scopes, json_string(t->scopes[i]));
+        scopes = json_with_element(scopes, json_string(t->scopes[i]));
     }
     json_t *token = JSON_OBJECT(JSON_TEXT("id", id), JSON_TAKE("scopes", scopes),
                                 JSON_INT("created_ms", t->issued_ms),
@@ -156,7 +156,9 @@ static void get_own(struct api_request *req)
     json_array_foreach(list, i, token)
     {
         bool same = strcmp(json_string_value(json_object_get(token, "id")), own) == 0;
-        (void)json_object_set_new(token, "current", json_boolean(same));
+        if (json_object_set_new(token, "current", json_boolean(same)) != 0) {
+            (void)api_check(req, WEIR_ENOMEM, "tokens");
+        }
     }
     api_reply(req, 200, JSON_OBJECT(JSON_TEXT("user", req->who.user), JSON_TAKE("tokens", list)));
 }

@@ -40,7 +40,7 @@ static void get_settings(struct api_request *req)
 {
     json_t *fields = json_array();
     for (const struct site_setting *s = site_settings; s->name != NULL; s++) {
-        (void)json_array_append_new(fields, field_json(req->node, s));
+        fields = json_with_element(fields, field_json(req->node, s));
     }
     api_reply(req, 200,
               JSON_OBJECT(JSON_TAKE("settings", site_settings_json(req->node, false)),

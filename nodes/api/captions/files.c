@@ -6,10 +6,10 @@
 
 #include "base/text/strbuf.h"
 #include "media/text/caption_file.h"
-#include "nodes/api/captions/captions.h"
-#include "nodes/api/pictures/conversion.h"
-#include "nodes/api/limits.h"
 #include "nodes/api/budget/budget.h"
+#include "nodes/api/captions/captions.h"
+#include "nodes/api/limits.h"
+#include "nodes/api/pictures/conversion.h"
 #include "nodes/runtime/json/build.h"
 
 #define SAMPLE_BYTES_ENOUGH 16

@@ -1,8 +1,8 @@
 /* Takes the cues of a live stream. */
 #include <string.h>
 
-#include "nodes/api/captions/captions.h"
 #include "nodes/api/budget/budget.h"
+#include "nodes/api/captions/captions.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/services/journal/published.h"
 #include "views/lifecycle/journal.h"
@@ -56,8 +56,8 @@ static const char *read_id(struct api_request *req)
     if (json_is_integer(given)) {
         json_t *text = json_sprintf("%" JSON_INTEGER_FORMAT, json_integer_value(given));
         if (json_object_set_new(req->body, "id", text) != 0) {
-(void)api_check(req, WEIR_ENOMEM, "id");
-}
+            (void)api_check(req, WEIR_ENOMEM, "id");
+        }
     }
     return api_text(req, "id");
 }

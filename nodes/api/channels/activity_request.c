@@ -59,7 +59,7 @@ static json_t *event_json(const struct search *s, const struct activity_event *e
         JSON_OBJECT(JSON_TEXT("kind", activity_kind_name(e->kind)), JSON_TEXT("user", e->user),
                     JSON_TEXT("display_name", known ? user.display_name : e->user),
                     JSON_TEXT("text", e->text), JSON_INT("at_ms", e->at_ms));
-    (void)json_object_update_new(json, purchase_json(e));
+    json = json_with_fields(json, purchase_json(e));
     return json;
 }
 
@@ -84,7 +84,7 @@ static void reply(const struct search *s)
         const struct activity_event *e = &s->activity.events[i];
         if (is_current(s, e)) {
             const struct activity_event shown = without_hidden_names(s->req->views, e);
-            (void)json_array_append_new(list, event_json(s, &shown));
+            list = json_with_element(list, event_json(s, &shown));
         }
     }
     api_reply(s->req, 200, JSON_OBJECT(JSON_TAKE("activity", list)));

@@ -116,11 +116,11 @@ json_t *encoder_hold_json(const struct api_request *req)
     int64_t now_ms = api_now_ms(req);
     if (!hold_get(req->node, req->name, &hold) ||
         accounts_channel(req->views, req->name, &channel) != 0) {
-return json_null();
+        return json_null();
     }
     bool pauses = has_paused_an_input(req, &hold);
     if (!pauses && !hold_applies(&hold, &channel, now_ms)) {
-return json_null();
+        return json_null();
     }
     return JSON_OBJECT(JSON_INT("ended_ms", hold.ended_ms), JSON_FLAG("by_staff", hold.by_staff),
                        JSON_FLAG("locked", hold_is_locked(&hold, now_ms)),

@@ -12,7 +12,7 @@ bool encoder_hold_set(struct api_request *req);
 bool encoder_hold_repair(struct api_request *req);
 /* DELETE /api/channels/NAME/hold, also below /api/admin */
 void encoder_hold_lift(struct api_request *req);
-/* NULL: no hold applies. */
+/* JSON's null: no hold applies. NULL: out of memory. */
 json_t *encoder_hold_json(const struct api_request *req);
 
 #endif

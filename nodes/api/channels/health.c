@@ -44,17 +44,19 @@ static void reply_with_refusal(struct api_request *req, json_t *answer)
 {
     struct refusal refusal;
     if (refusal_get(req->node, req->name, &refusal)) {
-        (void)json_object_set_new(
+        answer = json_with_field(
             answer, "refusal",
             JSON_OBJECT(JSON_TEXT("reason", refusal.reason), JSON_INT("at_ms", refusal.at_ms)));
     }
     json_t *hold = encoder_hold_json(req);
-    if (hold != NULL) {
-        (void)json_object_set_new(answer, "hold", hold);
+    if (!json_is_null(hold)) {
+        answer = json_with_field(answer, "hold", hold);
     }
     if (json_object_get(answer, "recording") == NULL) { /* the encoder's node knows it first */
-        json_t *warning = recording_warning_json(recording_warning_check(req->api, req->name));
-        (void)json_object_update_new(answer, JSON_OBJECT(JSON_TAKE_IF_ANY("recording", warning)));
+        const struct recording_warning warning = recording_warning_check(req->api, req->name);
+        if (warning.kind != WARNING_NONE) {
+            answer = json_with_field(answer, "recording", recording_warning_json(warning));
+        }
     }
     api_reply(req, 200, answer);
 }
@@ -81,7 +83,7 @@ static void reply_health(struct api_request *req, const struct ingest_figures *f
     } else {
         json_t *answer = JSON_OBJECT(JSON_FLAG("live", true), JSON_TEXT("encoder", live->encoder),
                                      JSON_INT("since_ms", live->session_ms));
-        (void)json_object_update(answer, figures->json);
+        answer = json_with_fields(answer, json_incref(figures->json));
         reply_with_refusal(req, answer);
     }
 }
@@ -132,7 +134,7 @@ static void get_viewers(struct api_request *req)
     (void)lifecycle_info(req->views, req->name, id, &info);
     json_t *figures = json_array();
     for (uint32_t i = 0; i < v.n; i++) {
-        (void)json_array_append_new(figures, json_integer(v.figures[i]));
+        figures = json_with_element(figures, json_integer(v.figures[i]));
     }
     api_reply(req, 200,
               JSON_OBJECT(JSON_TAKE("broadcast", json_sprintf("%016" PRIx64, id)),

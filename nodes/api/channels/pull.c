@@ -44,12 +44,14 @@ static void on_status(void *data, uint32_t node_id, int rc, const void *reply)
     const Weir__PullStatusReply *m = reply;
     const struct config_node *holder = node_with_id(req->node, node_id);
     if (rc == 0 && holder != NULL) {
-        (void)json_object_update_new(json_object_get(req->prepared, "source"),
-                                     JSON_OBJECT(JSON_TEXT("state", m->state),
-                                                 JSON_TEXT_OR_NULL("problem", or_null(m->problem)),
-                                                 JSON_TEXT_OR_NULL("detail", or_null(m->detail)),
-                                                 JSON_INT("failures", m->failures),
-                                                 JSON_TEXT("node", holder->name)));
+        if (json_object_update_new(json_object_get(req->prepared, "source"),
+                                   JSON_OBJECT(JSON_TEXT("state", m->state),
+                                               JSON_TEXT_OR_NULL("problem", or_null(m->problem)),
+                                               JSON_TEXT_OR_NULL("detail", or_null(m->detail)),
+                                               JSON_INT("failures", m->failures),
+                                               JSON_TEXT("node", holder->name))) != 0) {
+            (void)api_check(req, WEIR_ENOMEM, "source");
+        }
     }
 }
 

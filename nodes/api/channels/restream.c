@@ -42,13 +42,13 @@ static json_t *status_json(struct api_request *req, const struct ingest_figures 
     }
     bool paused = t->paused || problem != NULL;
     json_t *one = target_json(t);
-    (void)json_object_update_new(
+    one = json_with_fields(
         one, JSON_OBJECT(JSON_TEXT("state", paused ? "paused" : assumed_state(req, figures)),
                          JSON_TEXT_OR_NULL("problem", problem), JSON_INT("sent_bytes", 0),
                          JSON_INT("dropped_frames", 0), JSON_INT("failures", 0)));
-    if (!paused) {
-        (void)json_object_update(
-            one, json_object_get(json_object_get(figures->json, "restream"), t->id));
+    json_t *measured = json_object_get(json_object_get(figures->json, "restream"), t->id);
+    if (!paused && measured != NULL) {
+        one = json_with_fields(one, json_incref(measured));
     }
     return one;
 }
@@ -60,7 +60,7 @@ static void reply_targets(struct api_request *req, const struct ingest_figures *
     int n = stream_targets_get(req->node, req->name, all);
     json_t *list = json_array();
     for (int i = 0; i < n; i++) {
-        (void)json_array_append_new(list, status_json(req, figures, &all[i], i >= max));
+        list = json_with_element(list, status_json(req, figures, &all[i], i >= max));
     }
     api_reply_query(req, n, "targets",
                     JSON_OBJECT(JSON_TAKE("targets", list), JSON_INT("targets_max", max)));
@@ -138,7 +138,10 @@ static void post_target(struct api_request *req)
         return;
     }
     for (int i = 0; i < n; i++) {
-        (void)json_array_append_new(ids, json_string(all[i].id));
+        if (json_array_append_new(ids, json_string(all[i].id)) != 0) {
+            (void)api_check(req, WEIR_ENOMEM, "targets");
+            return;
+        }
     }
     *added = t;
     (void)snprintf(added->id, sizeof(added->id), "%08x", (unsigned)env_random_u64(req->node->env));

@@ -24,8 +24,8 @@ static json_t *fields_json(const struct api_request *req)
     for (const struct channel_setting *s = channel_settings; s->name != NULL; s++) {
         if (s->own_record == 0 && !s->has_own_form && api_has_right(req, s->right)) {
             fields = json_with_element(fields, JSON_OBJECT(JSON_TEXT("name", s->name),
-                                                            JSON_TEXT("type", types[s->type]),
-                                                            JSON_INT("max", s->characters_max)));
+                                                           JSON_TEXT("type", types[s->type]),
+                                                           JSON_INT("max", s->characters_max)));
         }
     }
     return fields;

@@ -29,7 +29,7 @@ static void send_list(struct api_request *req, const char *what, api_list_step s
 
 static int add_person(struct api_list *l, const char *user, json_t *row)
 {
-    shown_name_add(l->views, user, row, "shown_name");
+    row = shown_name_add(l->views, user, row, "shown_name");
     return api_list_add(l, row, user);
 }
 

@@ -239,7 +239,7 @@ static void list_files(struct api_request *req)
                                   add_stored, &files);
     json_t *page = page_json(rc, files.rows, &place);
     if (rc == 1 && !files.has_unfinished && is_one_series(&from, &place)) {
-        (void)json_object_set_new(page, "settled", json_true());
+        page = json_with_field(page, "settled", json_true());
     }
     api_reply_query(req, rc == 1 ? 0 : rc, "recordings", page);
 }

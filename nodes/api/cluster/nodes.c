@@ -28,18 +28,25 @@ static void on_state(void *data, uint32_t node_id, int rc, const void *message)
     }
     json_t *row = json_array_get(json_object_get(rows->req->prepared, "nodes"), index);
     bool is_up = rc == 0 || rc == CALL_NOT_SERVED || rc == WEIR_EAUTH;
-    (void)json_object_set_new(row, "up", json_boolean(is_up));
+    if (json_object_set_new(row, "up", json_boolean(is_up)) != 0) {
+        (void)api_check(rows->req, WEIR_ENOMEM, "nodes");
+    }
     if (rc == 0) {
-        (void)json_object_update_new(row, json_loads(reply->json, 0, NULL));
+        if (json_object_update_new(row, json_loads(reply->json, 0, NULL)) != 0) {
+            (void)api_check(rows->req, WEIR_ENOMEM, "nodes");
+        }
     } else if (json_is_null(json_object_get(row, "problem"))) {
-        (void)json_object_set_new(row, "problem", json_string(api_call_reason(rc)));
+        if (json_object_set_new(row, "problem", json_string(api_call_reason(rc))) != 0) {
+            (void)api_check(rows->req, WEIR_ENOMEM, "nodes");
+        }
     }
 }
 
 /* For nodes that are not called, can't be reached from here, or lack the role `api`. */
-static void on_problems(void *data)
+static void on_problems(void *data, int rc)
 {
     const struct node_rows *rows = data;
+    (void)api_check(rows->req, rc, "nodes");
     const json_t *list = json_object_get(rows->req->prepared, "nodes");
     for (size_t i = 0; i < json_array_size(list); i++) {
         json_t *row = json_array_get(list, i);
@@ -49,9 +56,13 @@ static void on_problems(void *data)
             continue;
         }
         const char *fault = problems_json_first_fault(problems);
-        (void)json_object_set(row, "problems", problems);
+        if (json_object_set(row, "problems", problems) != 0) {
+            (void)api_check(rows->req, WEIR_ENOMEM, "nodes");
+        }
         if (fault != NULL) {
-            (void)json_object_set_new(row, "problem", json_string(fault));
+            if (json_object_set_new(row, "problem", json_string(fault)) != 0) {
+                (void)api_check(rows->req, WEIR_ENOMEM, "nodes");
+            }
         }
     }
     api_resume(rows->req);
@@ -60,9 +71,11 @@ static void on_problems(void *data)
 static void on_quorum(void *data, unsigned total, unsigned with_quorum)
 {
     struct api_request *req = data;
-    (void)json_object_set_new(
-        req->prepared, "partitions",
-        JSON_OBJECT(JSON_INT("total", total), JSON_INT("with_quorum", with_quorum)));
+    if (json_object_set_new(
+            req->prepared, "partitions",
+            JSON_OBJECT(JSON_INT("total", total), JSON_INT("with_quorum", with_quorum))) != 0) {
+        (void)api_check(req, WEIR_ENOMEM, "nodes");
+    }
     api_resume(req);
 }
 
@@ -76,7 +89,7 @@ static json_t *count_homes(const struct homes *homes)
         for (unsigned i = 0; i < holders.n; i++) {
             const char *name = holders.at[i]->name;
             json_int_t before = json_integer_value(json_object_get(counts, name));
-            (void)json_object_set_new(counts, name, json_integer(before + 1));
+            counts = json_with_field(counts, name, json_integer(before + 1));
         }
     }
     return counts;
@@ -92,9 +105,9 @@ static json_t *row_of(const struct config_node *n, const struct front_node *fron
                     JSON_NONE("full_in_days"), JSON_NONE("problem"));
     if (front != NULL && front->zone[0] != '\0') {
         json_int_t n_homes = json_integer_value(json_object_get(counts, n->name));
-        (void)json_object_update_new(row, JSON_OBJECT(JSON_FLAG("up", front->is_live),
-                                                      JSON_TEXT("zone", front->zone),
-                                                      JSON_INT("home_of", n_homes)));
+        row = json_with_fields(row, JSON_OBJECT(JSON_FLAG("up", front->is_live),
+                                                JSON_TEXT("zone", front->zone),
+                                                JSON_INT("home_of", n_homes)));
     }
     return row;
 }
@@ -140,6 +153,7 @@ static void get_nodes(struct api_request *req)
         api_resume(req);
     }
     rows.counts = api_own_json(req, count_homes(req->node->homes));
+    (void)api_check(req, rows.counts != NULL ? 0 : WEIR_ENOMEM, "nodes");
     api_fanout(req, &request.base,
                (struct fanout_events){.data = &rows, .wants = add_row, .each = on_state});
 }

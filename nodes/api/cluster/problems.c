@@ -14,7 +14,7 @@ struct question {
     struct broker_request requests[CONFIG_NODES_MAX];
     unsigned n_open;
     json_t *by_node;
-    void (*cb)(void *data);
+    void (*cb)(void *data, int rc);
     void *data;
 };
 
@@ -25,7 +25,9 @@ static void finish(struct env_timer *timer)
         broker_request_cancel(&q->requests[i]);
     }
     env_timer_close(timer);
-    q->cb(q->data);
+    const int rc = q->by_node != NULL ? 0 : WEIR_ENOMEM;
+    json_decref(q->by_node);
+    q->cb(q->data, rc);
     free(q);
 }
 
@@ -35,7 +37,7 @@ static void on_reply(struct broker_request *request, int status, const struct fr
     struct question *q = request->data;
     (void)head;
     if (status == 0) {
-        problems_json_merge(q->by_node, reply);
+        q->by_node = problems_json_merge(q->by_node, reply);
     }
     assert(q->n_open > 0);
     if (--q->n_open == 0) {
@@ -43,7 +45,8 @@ static void on_reply(struct broker_request *request, int status, const struct fr
     }
 }
 
-int nodes_ask_problems(const struct node *node, json_t *by_node, void (*cb)(void *data), void *data)
+int nodes_ask_problems(const struct node *node, json_t *by_node, void (*cb)(void *data, int rc),
+                       void *data)
 {
     struct question *q = calloc(1, sizeof(*q));
     if (q == NULL || env_timer_init(node->env, &q->timer) != 0) {
@@ -51,7 +54,7 @@ int nodes_ask_problems(const struct node *node, json_t *by_node, void (*cb)(void
         return WEIR_ENOMEM;
     }
     q->timer.data = q;
-    q->by_node = by_node;
+    q->by_node = json_incref(by_node);
     q->cb = cb;
     q->data = data;
     struct bytes body;

@@ -7,7 +7,7 @@
 #include "nodes/runtime/role.h"
 
 /* Fills `by_node` as problems_json_merge does, and calls `cb` within a second. WEIR_ENOMEM. */
-int nodes_ask_problems(const struct node *node, json_t *by_node, void (*cb)(void *data),
+int nodes_ask_problems(const struct node *node, json_t *by_node, void (*cb)(void *data, int rc),
                        void *data);
 
 #endif

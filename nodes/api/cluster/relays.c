@@ -7,8 +7,8 @@
 #include "base/admission.h"
 #include "config/relay.h"
 #include "nodes/api/field_error.h"
-#include "nodes/api/staff/staff.h"
 #include "nodes/api/request.h"
+#include "nodes/api/staff/staff.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/services/relays/operator_figures.h"
 #include "nodes/services/relays/relays.h"
@@ -220,8 +220,8 @@ static void trust_added(struct api_request *req, char *name)
 {
     if (submit_trust(req, name, true) && accounts_relay_is_trusted(req->views, name)) {
         if (json_object_set_new(req->prepared, "trusted", json_true()) != 0) {
-(void)api_check(req, WEIR_ENOMEM, "relay");
-}
+            (void)api_check(req, WEIR_ENOMEM, "relay");
+        }
         staff_record(req, "trust_relay", "", "", name);
     }
 }

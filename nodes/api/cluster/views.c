@@ -21,9 +21,11 @@ static void on_hash(struct view_hash *hash, int status)
     char hex[2 * sizeof(hash->hash) + 1];
     sodium_bin2hex(hex, sizeof(hex), hash->hash, sizeof(hash->hash));
     (void)api_check(req, status, "hash");
-    (void)json_object_update_new(req->prepared,
-                                 JSON_OBJECT(JSON_INT("offset", hash->offset),
-                                             JSON_INT("keys", hash->keys), JSON_TEXT("hash", hex)));
+    if (json_object_update_new(req->prepared, JSON_OBJECT(JSON_INT("offset", hash->offset),
+                                                          JSON_INT("keys", hash->keys),
+                                                          JSON_TEXT("hash", hex))) != 0) {
+        (void)api_check(req, WEIR_ENOMEM, "hash");
+    }
     api_resume(req);
 }
 
@@ -51,7 +53,7 @@ static void reply_offsets(struct api_request *req)
         uint32_t n = views_partitions(req->views, (enum view_topic)t);
         for (uint32_t i = 0; i < n; i++) {
             int64_t offset = views_offset(req->views, (enum view_topic)t, i);
-            json_array_append_new(
+            list = json_with_element(
                 list,
                 JSON_OBJECT(JSON_TEXT("topic", view_topic_names[t]), JSON_INT("partition", i),
                             JSON_INT("offset", offset),
@@ -62,7 +64,7 @@ static void reply_offsets(struct api_request *req)
     json_t *answer = JSON_OBJECT(JSON_TEXT("node", req->node->self->name),
                                  JSON_FLAG("ready", views_ready(req->views)),
                                  JSON_FLAG("picture_refs", true), JSON_TAKE("views", list));
-    legacy_describe_views(req->node->homes, answer);
+    answer = legacy_describe_views(req->node->homes, answer);
     api_reply(req, 200, answer);
 }
 
@@ -105,17 +107,18 @@ static bool serves_https(const struct node *node, const struct config_node *n)
     return tls_net_names(net, n->https.host) || tls_net_is_self_signed(net);
 }
 
-static void add_node(json_t *list, const struct node *node, const struct config_node *recorded)
+static json_t *add_node(json_t *list, const struct node *node, const struct config_node *recorded)
 {
     struct config_node moved = *recorded; /* the log takes a member's line only at its start */
     const struct config_node *n = &moved;
     config_follow_node(node->config, &moved);
     const char *https = serves_https(node, n) ? ADDRESS_TEXT(n->https.host, n->https.port) : NULL;
-    json_array_append_new(
+    list = json_with_element(
         list, JSON_OBJECT(JSON_TEXT("name", n->name),
                           JSON_TEXT("http", ADDRESS_TEXT(n->http.host, n->http.port)),
                           JSON_TEXT_OR_NULL("https", https),
                           JSON_TEXT_OR_NULL("public", n->public_url[0] ? n->public_url : NULL)));
+    return list;
 }
 
 static bool takes_viewers(const struct front_node *front)
@@ -125,16 +128,17 @@ static bool takes_viewers(const struct front_node *front)
 }
 
 /* This node first. Each node lists other ones, so that the viewers of a lost node spread. */
-static void add_fronts(json_t *list, const struct node *node)
+static json_t *add_fronts(json_t *list, const struct node *node)
 {
     uint32_t n = homes_fronts(node->homes);
-    add_node(list, node, node->self);
+    list = add_node(list, node, node->self);
     for (uint32_t i = 0; i < n && json_array_size(list) < CONFIG_NODES_MAX; i++) {
         const struct front_node *front = homes_front_at(node->homes, (node->self->id + i) % n);
         if (takes_viewers(front) && front->node.id != node->self->id) {
-            add_node(list, node, &front->node);
+            list = add_node(list, node, &front->node);
         }
     }
+    return list;
 }
 
 /* GET /api/nodes: addresses of nodes, so that a page can switch when its node fails. `http` is an
@@ -142,9 +146,11 @@ static void add_fronts(json_t *list, const struct node *node)
 static void get_nodes(struct api_request *req)
 {
     json_t *list = json_array();
-    add_fronts(list, req->node);
+    list = add_fronts(list, req->node);
     json_t *relays = steering_relays_json(req->node, req->ex, api_query(req, "channel"));
-    api_reply(req, 200, JSON_OBJECT(JSON_TAKE("nodes", list), JSON_TAKE_IF_ANY("relays", relays)));
+    api_reply(req, 200,
+              JSON_OBJECT(JSON_TAKE("nodes", list),
+                          JSON_WHEN(!json_is_null(relays), JSON_TAKE("relays", relays))));
 }
 
 const struct endpoint api_views[] = {

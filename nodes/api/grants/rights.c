@@ -16,7 +16,8 @@ void sso_claims_add(struct api_request *req, struct sso_claims *claims, enum sso
         claims->values = api_own_json(req, json_object());
     }
     uint64_t *found = source == SSO_ID_TOKEN ? &claims->in_id_token : &claims->in_userinfo;
-    *found = sso_values_add(claims->values, object, config->oidc_claims, config->oidc_roles);
+    int rc = sso_values_add(claims->values, object, config->oidc_claims, config->oidc_roles, found);
+    (void)api_check(req, rc, "claims");
     claims->sources |= source;
 }
 
@@ -50,9 +51,9 @@ static int raise_to(json_t *object, const char *name, json_int_t number)
 {
     const json_t *old = json_object_get(object, name);
     if (old != NULL && json_integer_value(old) >= number) {
-return 0;
-}
-return json_object_set_new(object, name, json_integer(number)) == 0 ? 0 : WEIR_ENOMEM;
+        return 0;
+    }
+    return json_object_set_new(object, name, json_integer(number)) == 0 ? 0 : WEIR_ENOMEM;
 }
 
 /* The rule for a role may be gone. */

@@ -122,17 +122,20 @@ static bool claim_has(const json_t *claim, const char *value)
            (member != NULL && !json_is_false(member) && !json_is_null(member));
 }
 
-static void add_values_of(json_t *values, const json_t *claim, const char *rules)
+static int add_values_of(json_t *values, const json_t *claim, const char *rules)
 {
     struct sso_rule rule;
     while (sso_rule_next(&rules, &rule)) {
-        if (claim_has(claim, rule.value)) {
-            (void)json_object_set_new(values, rule.value, json_true());
+        if (claim_has(claim, rule.value) &&
+            json_object_set_new(values, rule.value, json_true()) != 0) {
+            return WEIR_ENOMEM;
         }
     }
+    return 0;
 }
 
-uint64_t sso_values_add(json_t *values, const json_t *claims, const char *names, const char *rules)
+int sso_values_add(json_t *values, const json_t *claims, const char *names, const char *rules,
+                   uint64_t *ret_found)
 {
     uint64_t found = 0;
     unsigned n_names = 0;
@@ -140,13 +143,16 @@ uint64_t sso_values_add(json_t *values, const json_t *claims, const char *names,
         size_t len = strcspn(names, BLANKS);
         const json_t *claim = find_claim(claims, names, len);
         if (claim != NULL) {
-            add_values_of(values, claim, rules);
+            if (add_values_of(values, claim, rules) != 0) {
+                return WEIR_ENOMEM;
+            }
             found |= UINT64_C(1) << (n_names % 64);
         }
         names += len;
         n_names++;
     }
-    return found;
+    *ret_found = found;
+    return 0;
 }
 
 bool sso_rule_applies(const struct sso_rule *rule, const json_t *values)

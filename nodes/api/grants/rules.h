@@ -25,9 +25,10 @@ int sso_rules_check(const char *rules, struct error *err);
 bool sso_rule_next(const char **rules, struct sso_rule *ret_rule);
 
 /* Adds to the object `values` a member for each value of a rule that one of the named claims has.
- * A claim is a string, a list of strings, or an object whose names are the values. Returns a bit
- * for each of the named claims that `claims` has. */
-uint64_t sso_values_add(json_t *values, const json_t *claims, const char *names, const char *rules);
+ * A claim is a string, a list of strings, or an object whose names are the values. `ret_found` gets
+ * a bit for each of the named claims that `claims` has. WEIR_ENOMEM. */
+int sso_values_add(json_t *values, const json_t *claims, const char *names, const char *rules,
+                   uint64_t *ret_found);
 bool sso_rule_applies(const struct sso_rule *rule, const json_t *values);
 bool sso_rules_allow_streaming(const char *rules, const json_t *values);
 

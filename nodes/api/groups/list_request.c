@@ -55,13 +55,13 @@ static void refuse_rows(struct api_request *req, const struct user_list *list, j
     json_t *rows = json_array();
     for (size_t i = 0; i < list->n_bad; i++) {
         const struct bad_row *bad = &list->bad[i];
-        (void)json_array_append_new(
+        rows = json_with_element(
             rows, JSON_OBJECT(JSON_INT("line", bad->line), JSON_TEXT("text", bad->text),
                               JSON_TEXT("problem", problems[bad->problem].name),
                               JSON_TEXT("message", problems[bad->problem].message)));
     }
-    (void)json_object_set_new(failure, "message", message);
-    (void)json_object_set_new(failure, "rows", rows);
+    failure = json_with_field(failure, "message", message);
+    failure = json_with_field(failure, "rows", rows);
     api_reply(req, 400, failure);
 }
 

@@ -23,7 +23,7 @@ json_t *audience_groups_json(struct api_request *req, const struct group_ids *gr
     json_t *ids = json_array();
     for (uint32_t i = 0; i < groups->n; i++) {
         if (is_usable(req, groups->ids[i])) {
-            (void)json_array_append_new(ids, group_id_json(groups->ids[i]));
+            ids = json_with_element(ids, group_id_json(groups->ids[i]));
         }
     }
     return ids;

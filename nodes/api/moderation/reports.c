@@ -193,7 +193,8 @@ static json_t *report_json(const struct report *r)
                             JSON_TEXT("user", r->user), JSON_TEXT("text", r->text),
                             JSON_TEXT("reason", r->reason), JSON_TAKE("by", json_array()),
                             JSON_INT("count", 0), JSON_INT("created_ms", r->created_ms));
-    o = json_with_field(o, "offset", r->offset == REPORT_NONE ? json_null() : json_integer(r->offset));
+    o = json_with_field(o, "offset",
+                        r->offset == REPORT_NONE ? json_null() : json_integer(r->offset));
     o = json_with_field(o, "reasons", json_array());
     if (r->broadcast != 0) {
         o = json_with_field(o, "broadcast", json_sprintf("%016" PRIx64, r->broadcast));
@@ -208,7 +209,7 @@ static int add_reason(json_t *reasons, const char *reason)
 {
     for (size_t i = 0; i < json_array_size(reasons); i++) {
         if (strcmp(json_string_value(json_array_get(reasons, i)), reason) == 0) {
-return 0;
+            return 0;
         }
     }
     return json_array_size(reasons) < REASONS_MAX ? api_add_name(reasons, reason) : 0;
@@ -233,13 +234,17 @@ static int join(void *data, const Weir__PrivateRecord *record)
         }
     }
     if (add_reason(json_object_get(o, "reasons"), r.reason) != 0) {
-return WEIR_ENOMEM;
-}
+        return WEIR_ENOMEM;
+    }
     json_t *count = json_object_get(o, "count");
     (void)json_integer_set(count, json_integer_value(count) + 1);
     if (r.created_ms < json_integer_value(json_object_get(o, "created_ms"))) {
-        (void)json_object_set_new(o, "created_ms", json_integer(r.created_ms));
-        (void)json_object_set_new(o, "reason", json_string(r.reason));
+        if (json_object_set_new(o, "created_ms", json_integer(r.created_ms)) != 0) {
+            return WEIR_ENOMEM;
+        }
+        if (json_object_set_new(o, "reason", json_string(r.reason)) != 0) {
+            return WEIR_ENOMEM;
+        }
     }
     return r.by[0] == '\0' ? 0 : api_add_name(json_object_get(o, "by"), r.by);
 }

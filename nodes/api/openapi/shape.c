@@ -173,7 +173,7 @@ bool shape_define(struct shape_reader *r)
     json_t *schema = shape_read(r);
     require(r, shape_accept(r, ";"));
     if (about.len > 0) {
-        (void)json_object_set_new(schema, "description", json_stringn(about.text, about.len));
+        schema = json_with_field(schema, "description", json_stringn(about.text, about.len));
     }
     add_unique(r, r->schemas, name, schema);
     return !r->failed;

@@ -3,13 +3,13 @@
 #include "nodes/api/accounts/factor.h"
 #include "nodes/api/accounts/identity.h"
 #include "nodes/api/accounts/language.h"
-#include "nodes/api/ownership/owned.h"
 #include "nodes/api/accounts/password.h"
 #include "nodes/api/accounts/session.h"
 #include "nodes/api/channels/channels.h"
-#include "nodes/api/staff/staff.h"
-#include "nodes/api/slices.h"
 #include "nodes/api/grants/grant.h"
+#include "nodes/api/ownership/owned.h"
+#include "nodes/api/slices.h"
+#include "nodes/api/staff/staff.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/site/shown_name.h"
 #include "views/ties/ties.h"
@@ -42,10 +42,12 @@ static json_t *profile_json(struct api_request *req, enum account_role role)
         JSON_TAKE("channels", channels), JSON_FLAG("provider", identity_of(req->api, u, identity)),
         JSON_FLAG("factor", factor_is_on(req)), JSON_FLAG("has_password", password_is_in_use(req)));
     profile = json_with_field(profile, "sso_only", json_boolean(sso_control(req) == SSO_MANAGED));
-    profile = json_with_field(profile, "sso_streamer", json_boolean(grant_allows_streaming(req->api, u->name)));
+    profile = json_with_field(profile, "sso_streamer",
+                              json_boolean(grant_allows_streaming(req->api, u->name)));
     profile = json_with_fields(profile, email_json(req));
     profile = shown_name_add(req->views, u->name, profile, "shown_name");
-    profile = json_with_field(profile, "language", json_string(language_of_user(req->views, u).code));
+    profile =
+        json_with_field(profile, "language", json_string(language_of_user(req->views, u).code));
     return profile;
 }
 

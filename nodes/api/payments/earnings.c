@@ -32,10 +32,14 @@ static int add_line(void *data, const struct ledger_earning *e)
     json_t *owed = json_object_get(s->owed, currency);
     if (owed == NULL) {
         owed = JSON_OBJECT(JSON_INT("digits", payments_digits(currency)), JSON_INT("minor", 0));
-        (void)json_object_set_new(s->owed, currency, owed);
+        if (json_object_set_new(s->owed, currency, owed) != 0) {
+            return WEIR_ENOMEM;
+        }
     }
     json_int_t sum = json_integer_value(json_object_get(owed, "minor")) + e->minor;
-    (void)json_object_set_new(owed, "minor", json_integer(sum));
+    if (json_object_set_new(owed, "minor", json_integer(sum)) != 0) {
+        return WEIR_ENOMEM;
+    }
     return json_array_append_new(
         s->lines, JSON_OBJECT(JSON_TEXT("month", month), JSON_TEXT("currency", currency),
                               JSON_TEXT("line", e->line < LEDGER_LINES ? lines[e->line] : ""),
@@ -166,10 +170,10 @@ static void get_prices(struct api_request *req)
     policy_price_limits(req->node, &lowest, &highest);
     channel_setting_get(req->node, channel_setting_find("prices"), req->name, &own);
     json_t *json = payments_json(req->api, req->name);
-    (void)json_object_update_new(json, JSON_OBJECT(JSON_FLAG("own", own.text[0] != '\0'),
-                                                   JSON_TAKE("site", prices_json(&site)),
-                                                   JSON_TAKE("lowest", prices_json(&lowest)),
-                                                   JSON_TAKE("highest", prices_json(&highest))));
+    json = json_with_fields(json, JSON_OBJECT(JSON_FLAG("own", own.text[0] != '\0'),
+                                              JSON_TAKE("site", prices_json(&site)),
+                                              JSON_TAKE("lowest", prices_json(&lowest)),
+                                              JSON_TAKE("highest", prices_json(&highest))));
     api_reply(req, 200, json);
 }
 

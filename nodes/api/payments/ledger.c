@@ -51,15 +51,15 @@ static json_t *entry_json(const struct ledger_entry *e, bool duplicate)
 {
     json_t *json = sub_json(&e->after);
     if (json != NULL) {
-        json_object_set_new(json, "key", json_string(e->key));
-        json_object_set_new(json, "kind", json_string(ledger_kind_name(e->kind)));
+        json = json_with_field(json, "key", json_string(e->key));
+        json = json_with_field(json, "kind", json_string(ledger_kind_name(e->kind)));
         if (e->of[0] != '\0') {
-            json_object_set_new(json, "of", json_string(e->of));
+            json = json_with_field(json, "of", json_string(e->of));
         }
-        json_object_set_new(json, "months", json_integer(e->months));
-        json_object_set_new(json, "partition", json_integer(e->partition));
-        json_object_set_new(json, "offset", json_integer(e->offset));
-        json_object_set_new(json, "duplicate", json_boolean(duplicate));
+        json = json_with_field(json, "months", json_integer(e->months));
+        json = json_with_field(json, "partition", json_integer(e->partition));
+        json = json_with_field(json, "offset", json_integer(e->offset));
+        json = json_with_field(json, "duplicate", json_boolean(duplicate));
     }
     return json;
 }
@@ -314,7 +314,9 @@ static json_t *sums_of(struct balances *b, const char **account)
     json_t *sums = json_object_getn(b->others, *account, n);
     if (sums == NULL) {
         sums = json_object();
-        (void)json_object_setn_new(b->others, *account, n, sums);
+        if (json_object_setn_new(b->others, *account, n, sums) != 0) {
+            return NULL;
+        }
     }
     *account = end + 1;
     return sums;
@@ -402,7 +404,9 @@ static void add_partition(struct api_request *req, const struct balances *b, con
     json_object_foreach(others, currency, more)
     {
         if (json_object_get(b->others, currency) == NULL) {
-            (void)json_object_set_new(b->others, currency, json_object());
+            if (json_object_set_new(b->others, currency, json_object()) != 0) {
+                (void)api_check(req, WEIR_ENOMEM, "balances");
+            }
         }
         (void)api_check(req, add_sums(json_object_get(b->others, currency), more), "balances");
     }
@@ -521,10 +525,10 @@ static int add_entry(struct api_list *l, const struct ledger_entry *e)
         rc = json_array_append_new(postings, posting) == 0 ? 0 : WEIR_ENOMEM;
     }
     const char *currency = ledger_currency_name(strlen(m->currency) < 4 ? m->currency : "");
-    json_object_set_new(entry, "currency", json_string(currency));
+    entry = json_with_field(entry, "currency", json_string(currency));
     weir__ledger_record__free_unpacked(m, NULL);
-    json_object_set_new(entry, "time_ms", json_integer(e->append_ms));
-    json_object_set_new(entry, "postings", postings);
+    entry = json_with_field(entry, "time_ms", json_integer(e->append_ms));
+    entry = json_with_field(entry, "postings", postings);
     (void)json_object_del(entry, "duplicate");
     if (rc != 0) {
         json_decref(entry);

@@ -33,10 +33,10 @@ static int add_entry(void *data, const struct ledger_entry *e, const Weir__Ledge
     }
     bool is_refunded = ledger_refund_entry(l->req->views, m->channel, e->key, &refund) == 0;
     json_t *item = payments_amount_json(ledger_record_minor(m), m->currency);
-    (void)json_object_update_new(item, purpose_json(e, m));
-    (void)json_object_update_new(item, JSON_OBJECT(JSON_TEXT("channel", m->channel),
-                                                   JSON_INT("time_ms", e->append_ms),
-                                                   JSON_FLAG("refunded", is_refunded)));
+    item = json_with_fields(item, purpose_json(e, m));
+    item = json_with_fields(item, JSON_OBJECT(JSON_TEXT("channel", m->channel),
+                                              JSON_INT("time_ms", e->append_ms),
+                                              JSON_FLAG("refunded", is_refunded)));
     return dated_list_add(&l->list, item);
 }
 

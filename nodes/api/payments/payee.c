@@ -48,7 +48,7 @@ static void get_any(struct api_request *req)
         return;
     }
     json_t *json = payee_json(req);
-    (void)json_object_set_new(json, "reused", json_boolean(req->user.reused));
+    json = json_with_field(json, "reused", json_boolean(req->user.reused));
     api_reply_with(req, 200, json, "");
 }
 

@@ -68,15 +68,21 @@ static struct span member_of(struct span object, const char *quoted_name)
     }
 }
 
-/* NULL: not even its id can be read. */
-static json_t *parse_event(struct span text)
+/* Leaves it out if not even its id can be read. */
+static json_t *with_event(json_t *events, struct span text)
 {
     json_t *event = json_loadb(text.at, length_of(text), 0, NULL);
     if (event != NULL) {
-        return event;
+        return json_with_element(events, event);
     }
+    json_error_t error;
     const struct span id = member_of(text, "\"id\"");
-    return JSON_OBJECT(JSON_TAKE("id", json_loadb(id.at, length_of(id), JSON_DECODE_ANY, NULL)));
+    json_t *value = json_loadb(id.at, length_of(id), JSON_DECODE_ANY, &error);
+    if (value == NULL && error.text[0] != '\0' &&
+        json_error_code(&error) != json_error_out_of_memory) {
+        return events;
+    }
+    return json_with_element(events, JSON_OBJECT(JSON_TAKE("id", value)));
 }
 
 json_t *stripe_salvage_page(const char *text, size_t len)
@@ -88,7 +94,7 @@ json_t *stripe_salvage_page(const char *text, size_t len)
     struct span rest = inside(member_of(page, "\"data\""), '[');
     json_t *events = json_array();
     for (struct span item = take_item(&rest); length_of(item) > 0; item = take_item(&rest)) {
-        (void)json_array_append_new(events, parse_event(item));
+        events = with_event(events, item);
     }
     if (json_array_size(events) == 0) {
         json_decref(events);

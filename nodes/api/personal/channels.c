@@ -34,8 +34,8 @@ static json_t *personal_channel_json(struct views *views, const struct chosen_ch
     json_t *json = JSON_OBJECT(JSON_TEXT("name", ch.name), JSON_TEXT("owner", ch.owner),
                                JSON_TEXT("title", chosen->shows_live ? ch.title : ""),
                                JSON_TEXT("language", ch.language));
-    channel_byline_add(views, ch.name, json);
-    choice_add_tie(chosen, json);
+    json = channel_byline_add(views, ch.name, json);
+    json = choice_add_tie(chosen, json);
     return json;
 }
 

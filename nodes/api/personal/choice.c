@@ -34,7 +34,7 @@ static json_t *live_json(const struct node *node, const char *channel)
 {
     const struct lifecycle_channel *live = signal_unlisted_live(node->views, channel);
     if (live == NULL) {
-        return NULL;
+        return json_null();
     }
     uint64_t viewers = node->viewers != NULL ? viewers_count(node->viewers, channel) : 0;
     return JSON_OBJECT(JSON_TAKE("broadcast", json_sprintf("%016" PRIx64, live->broadcast.id)),
@@ -53,15 +53,16 @@ static void add_verdict(struct api_request *req, struct choosing *c, const char 
         return;
     }
     bool shows_live = watch_lists_live(req->node, channel, user);
-    json_t *live = shows_live ? live_json(req->node, channel) : NULL;
+    json_t *live = shows_live ? live_json(req->node, channel) : json_null();
     json_t *signal =
-        c->options.with_signals ? signal_json(req->api, channel, user, shows_live) : NULL;
+        c->options.with_signals ? signal_json(req->api, channel, user, shows_live) : json_null();
     json_t *verdict =
         JSON_OBJECT(JSON_TEXT("channel", channel),
                     JSON_FLAG("listed", watch_lists_channel(req->node, channel, user)),
                     JSON_FLAG("member", watch_is_member(req->node, channel, user)),
-                    JSON_FLAG("shows_live", shows_live), JSON_TAKE_IF_ANY("live", live),
-                    JSON_TAKE_IF_ANY("signal", signal));
+                    JSON_FLAG("shows_live", shows_live),
+                    JSON_WHEN(!json_is_null(live), JSON_TAKE("live", live)),
+                    JSON_WHEN(!json_is_null(signal), JSON_TAKE("signal", signal)));
     if (json_array_append_new(c->verdicts, verdict) != 0) {
         (void)api_check(req, WEIR_ENOMEM, "channels");
     }
@@ -260,12 +261,13 @@ static bool apply_verdicts(struct api_request *req, struct choosing *c)
     return api_check(req, rc, "channels") && weigh_ties(req, &c->choice);
 }
 
-void choice_add_tie(const struct chosen_channel *channel, json_t *object)
+json_t *choice_add_tie(const struct chosen_channel *channel, json_t *object)
 {
     if (channel->is_tied) {
         const char *tie = tie_names[channel->is_unanswered ? TIE_UNANSWERED : TIE_ACCEPTED];
-        (void)json_object_set_new(object, "tie", json_string(tie));
+        object = json_with_field(object, "tie", json_string(tie));
     }
+    return object;
 }
 
 const struct choice *choose_channels(struct api_request *req, const json_t *follows,

@@ -35,7 +35,7 @@ struct choice {
 const struct choice *choose_channels(struct api_request *req, const json_t *follows,
                                      struct choice_options options);
 
-/* Adds the field `tie` to an object about the channel, if it has one. */
-void choice_add_tie(const struct chosen_channel *channel, json_t *object);
+/* Adds the field `tie` to an object about the channel, if it has one. Returns it or NULL. */
+json_t *choice_add_tie(const struct chosen_channel *channel, json_t *object);
 
 #endif

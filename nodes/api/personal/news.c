@@ -31,7 +31,7 @@ static json_t *news_json(struct api_request *req, const char *channel, json_t *f
         json_decref(json);
         return NULL;
     }
-    channel_byline_add(req->views, channel, json);
+    json = channel_byline_add(req->views, channel, json);
     return json;
 }
 
@@ -48,7 +48,7 @@ static json_t *unlisted_fields(struct views *views, const struct chosen_channel 
     (void)accounts_channel(views, chosen->name, &ch);
     json_t *tags = json_array();
     for (uint32_t i = 0; i < ch.n_tags; i++) {
-        (void)api_add_name(tags, ch.tags[i]);
+        tags = json_with_element(tags, json_string(ch.tags[i]));
     }
     json_t *json = JSON_OBJECT(JSON_FLAG("unlisted", true), JSON_TEXT("owner", ch.owner),
                                JSON_TEXT("language", ch.language), JSON_TAKE("tags", tags));
@@ -56,7 +56,7 @@ static json_t *unlisted_fields(struct views *views, const struct chosen_channel 
         json_decref(json);
         return NULL;
     }
-    choice_add_tie(chosen, json);
+    json = choice_add_tie(chosen, json);
     return json;
 }
 
@@ -159,12 +159,12 @@ static void reply_news(struct api_request *req, const struct choice *choice)
     for (size_t i = 0; rc == 0 && i < choice->n; i++) {
         rc = add_channel(req, &choice->channels[i], &lists);
     }
-    json_t *signals = json_array_size(lists.signals) > 0 ? lists.signals : NULL;
+    const bool has_signals = json_array_size(lists.signals) > 0;
     api_reply_query(req, rc, "news",
                     JSON_OBJECT(JSON_TAKE("news", lists.news),
                                 JSON_WHEN(has_others, JSON_TAKE("others", lists.others)),
                                 JSON_WHEN(has_follows, JSON_TAKE("follows", lists.follows)),
-                                JSON_SHARE_IF_ANY("signals", signals),
+                                JSON_WHEN(has_signals, JSON_SHARE("signals", lists.signals)),
                                 JSON_WHEN(req->is_incomplete, JSON_FLAG("incomplete", true))));
 }
 

@@ -188,7 +188,7 @@ json_t *signal_json(const struct api *api, const char *channel, const char *user
     struct key_facts facts;
     char text[TEXT_SIZE], code[SEAL_CODE_SIZE];
     if (!read_facts(api->node, channel, &facts)) {
-        return NULL;
+        return json_null();
     }
     bool is_personal = shows_live && needs_personal_key(api->node, channel, user);
     if (is_personal) {

@@ -12,7 +12,8 @@
 
 /* NULL unless the channel has such a stream, with video. */
 const struct lifecycle_channel *signal_unlisted_live(struct views *views, const char *channel);
-/* A NewsSignal. Without `shows_live`, its state changes only when its key ends. NULL: an error. */
+/* A NewsSignal. Without `shows_live`, its state changes only when its key ends. JSON's null:
+ * the channel can't be read. NULL: out of memory. */
 json_t *signal_json(const struct api *api, const char *channel, const char *user, bool shows_live);
 
 #endif

@@ -106,11 +106,12 @@ void upcoming_add(struct api_request *req, const struct chosen_channel *ch, stru
     e.reader.has_live_right = ch->shows_live;
     int rc = events_each(req->views, channel, add_event, &e);
     for (size_t i = 0; rc == 0 && i < json_array_size(e.own); i++) {
-        json_t *event = json_array_get(e.own, i);
-        channel_byline_add(req->views, channel, event);
-        choice_add_tie(ch, event);
+        json_t *event = json_incref(json_array_get(e.own, i));
+        event = channel_byline_add(req->views, channel, event);
+        event = choice_add_tie(ch, event);
         e.claim.order = start_of(event);
-        rc = fair_list_add_json(&list->places, &e.claim, list->events, json_incref(event));
+        rc = event != NULL ? fair_list_add_json(&list->places, &e.claim, list->events, event)
+                           : WEIR_ENOMEM;
     }
     json_decref(e.own);
     (void)api_check(req, rc, "schedule");

@@ -144,6 +144,6 @@ void bulk_reply(struct api_request *req, const struct bulk *bulk)
                                                        JSON_TEXT("message", f.message)));
     }
     json_t *answer = JSON_OBJECT(JSON_TAKE("done", done), JSON_TAKE("failed", failed));
-    (void)recording_add_untraced(answer, req->views, req->name, first_removed_offset(bulk));
+    answer = recording_add_untraced(answer, req->views, req->name, first_removed_offset(bulk));
     api_reply_query(req, rc == 0 ? 0 : WEIR_ENOMEM, "result", answer);
 }

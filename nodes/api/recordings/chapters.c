@@ -48,9 +48,9 @@ static void refuse_entries(struct api_request *req, json_t *numbers, const char 
     const struct field field = {.name = "chapters"};
     const json_int_t first = json_integer_value(json_array_get(numbers, 0));
     json_t *failure = field_failure(&field, RULE_FORMAT, "malformed");
-    (void)json_object_set_new(failure, "message",
-                              json_sprintf("chapters: entry %lld %s", first, fault));
-    (void)json_object_set_new(failure, "entries", numbers);
+    failure =
+        json_with_field(failure, "message", json_sprintf("chapters: entry %lld %s", first, fault));
+    failure = json_with_field(failure, "entries", numbers);
     api_reply(req, 400, failure);
 }
 
@@ -65,7 +65,7 @@ static bool add_lines(struct api_request *req, struct chapter_list *list, char *
         const char *fault = add_line(list, api_line(req, lines[i]), end_ms);
         if (fault != NULL) {
             first_fault = first_fault != NULL ? first_fault : fault;
-            (void)json_array_append_new(invalid, json_integer((json_int_t)i + 1));
+            invalid = json_with_element(invalid, json_integer((json_int_t)i + 1));
         }
     }
     if (first_fault != NULL) {

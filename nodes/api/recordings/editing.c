@@ -128,9 +128,7 @@ static json_t *purge_json(const struct api_request *req, const struct cut_broadc
 {
     json_t *all = json_array();
     for (uint64_t id = c->newest; id != 0;) {
-        json_t *paths = recording_purge_json(req->name, id);
-        (void)json_array_extend(all, paths);
-        json_decref(paths);
+        all = json_with_elements(all, recording_purge_json(req->name, id));
         id = id != c->oldest ? lifecycle_neighbour(req->views, req->name, id, LIFECYCLE_BEFORE) : 0;
     }
     return all;

@@ -8,9 +8,9 @@
 #include "nodes/api/homes.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/list.h"
-#include "nodes/api/staff/staff.h"
 #include "nodes/api/recordings/bulk.h"
 #include "nodes/api/recordings/editing.h"
+#include "nodes/api/staff/staff.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/site/site_limits.h"
 #include "views/accounts/draft.h"
@@ -47,7 +47,8 @@ json_t *editing_trashed_json(struct views *views, const char *channel,
     struct account_audience a;
     if (accounts_broadcast_audience(views, channel, b->id, b->started_ms, &a) == 0 &&
         a.level != AUDIENCE_PUBLIC) {
-        json = json_with_fields(json, JSON_OBJECT(JSON_TEXT("audience", audience_level_names[a.level]),
+        json = json_with_fields(
+            json, JSON_OBJECT(JSON_TEXT("audience", audience_level_names[a.level]),
                               JSON_FLAG("draft", accounts_is_draft(views, channel, b->id, &a))));
     }
     return json;

@@ -37,16 +37,17 @@ json_t *schedule_times_json(const struct schedule_event *e, const struct zone *z
     json_t *cancelled = json_array();
     struct event_date date;
     uint32_t day = present_day(e, zone, now_ms);
-    while (json_array_size(cancelled) < NOTICES_MAX && event_date_from(e, zone, day, &date)) {
+    while (cancelled != NULL && json_array_size(cancelled) < NOTICES_MAX &&
+           event_date_from(e, zone, day, &date)) {
         if (date.is_cancelled) {
-            (void)json_array_append_new(cancelled, date_json(e, &date));
+            cancelled = json_with_element(cancelled, date_json(e, &date));
         } else if (date.day >= shown.day + NOTICE_DAYS) {
             break;
         }
         day = date.day + 1;
     }
-    if (json_array_size(cancelled) > 0) {
-        (void)json_object_set(json, "cancelled_dates", cancelled);
+    if (cancelled == NULL || json_array_size(cancelled) > 0) {
+        json = json_with_field(json, "cancelled_dates", json_incref(cancelled));
     }
     json_decref(cancelled);
     return json;
@@ -76,7 +77,7 @@ static void get_dates(struct api_request *req)
     json_t *dates = json_array();
     bool has_more = event_date_from(&e, zone, day, &date);
     for (uint64_t i = 0; has_more && i < limit; i++) {
-        (void)json_array_append_new(dates, date_json(&e, &date));
+        dates = json_with_element(dates, date_json(&e, &date));
         has_more = event_date_from(&e, zone, date.day + 1, &date) &&
                    date.day < zone_date_s(ZONE_LAST_YEAR + 1, 1, 1) / ZONE_DAY_S;
     }

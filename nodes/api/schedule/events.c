@@ -49,7 +49,7 @@ static json_t *exceptions_json(const struct schedule_event *e)
 {
     json_t *list = json_array();
     for (unsigned i = 0; i < e->n_exceptions; i++) {
-        (void)json_array_append_new(list, json_string(e->exceptions[i].text));
+        list = json_with_element(list, json_string(e->exceptions[i].text));
     }
     return list;
 }

@@ -16,7 +16,7 @@ static json_t *holidays_json(const struct holidays *holidays)
         json_t *json = JSON_OBJECT(JSON_TEXT("first", event_day_format(h->days.first, first)),
                                    JSON_TEXT("last", event_day_format(h->days.last, last)),
                                    JSON_TEXT("name", h->name));
-        (void)json_array_append_new(list, json);
+        list = json_with_element(list, json);
     }
     return list;
 }

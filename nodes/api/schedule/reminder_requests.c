@@ -31,9 +31,9 @@ static json_t *with_ways(struct api_request *req, json_t *answer)
 {
     char address[EMAIL_MAX + 1];
     const json_t *devices = api_own_json(req, notify_devices(req->api, req->user.name));
-    (void)json_object_set_new(answer, "by_push", json_boolean(json_array_size(devices) > 0));
-    (void)json_object_set_new(answer, "by_mail",
-                              json_boolean(reminder_address(req->api, req->user.name, address)));
+    answer = json_with_field(answer, "by_push", json_boolean(json_array_size(devices) > 0));
+    answer = json_with_field(answer, "by_mail",
+                             json_boolean(reminder_address(req->api, req->user.name, address)));
     return answer;
 }
 

@@ -99,7 +99,7 @@ static json_t *found_json(struct views *views, const struct page *page)
                     JSON_TAKE("meant", visible_meant(views, page->job.answer) != NULL
                                            ? json_incref(visible_meant(views, page->job.answer))
                                            : json_null()),
-                    JSON_SHARE_IF_ANY("next", json_object_size(next) > 0 ? next : NULL));
+                    JSON_WHEN(json_object_size(next) > 0, JSON_SHARE("next", next)));
     json_decref(next);
     return found;
 }

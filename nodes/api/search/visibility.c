@@ -56,20 +56,22 @@ static bool may_have_reused_name(const struct api_request *req)
     return accounts_user(req->views, req->who.user, &user) != 0 || user.reused;
 }
 
-static void judge_video(const struct api_request *req, const char *channel, const char *broadcast,
-                        json_t *granted)
+static json_t *judge_video(const struct api_request *req, const char *channel,
+                           const char *broadcast, json_t *granted)
 {
     const uint64_t id = node_id_parse(broadcast);
     uint32_t reach = 0;
     if (!has_video(req, channel, id)) {
-        return;
+        return granted;
     }
     if (watch_lists_broadcast(req->node, channel, id, req->who.user)) {
-        (void)json_object_set_new(granted, broadcast, json_true());
+        granted = json_with_field(granted, broadcast, json_true());
     } else if (!may_have_reused_name(req) &&
                findable_video_reach(req->views, channel, id, &reach)) {
-        (void)json_array_append_new(json_object_get(granted, REFUSED), json_integer(reach));
+        granted = json_unless_failed(
+            granted, json_array_append_new(json_object_get(granted, REFUSED), json_integer(reach)));
     }
+    return granted;
 }
 
 static json_t *granted_json(const struct api_request *req, const char *channel, json_t *asked)
@@ -79,9 +81,9 @@ static json_t *granted_json(const struct api_request *req, const char *channel, 
         const char *broadcast = json_object_iter_key(it);
         bool is_stream = strcmp(broadcast, STREAM) == 0;
         if (is_stream && watch_lists_live(req->node, channel, req->who.user)) {
-            (void)json_object_set_new(granted, STREAM, stream_json(req->views, channel));
+            granted = json_with_field(granted, STREAM, stream_json(req->views, channel));
         } else if (!is_stream) {
-            judge_video(req, channel, broadcast, granted);
+            granted = judge_video(req, channel, broadcast, granted);
         }
     }
     return granted;
@@ -95,7 +97,10 @@ static void answer_rights(struct api_request *req)
     {
         if (name_valid(channel) && api_covers(req, channel) &&
             watch_lists_channel(req->node, channel, req->who.user)) {
-            (void)json_object_set_new(req->prepared, channel, granted_json(req, channel, asked));
+            if (json_object_set_new(req->prepared, channel, granted_json(req, channel, asked)) !=
+                0) {
+                (void)api_check(req, WEIR_ENOMEM, "rights");
+            }
         }
     }
 }
@@ -168,7 +173,7 @@ void search_note_refusals(const struct search_rights *rights, const char *channe
 }
 
 /* Of a channel's two rows, the reader gets one. */
-static bool admit_channel(const struct api_request *req, const struct search_rights *rights,
+static bool admit_channel(struct api_request *req, const struct search_rights *rights,
                           const char *channel, const struct search_note *note, json_t *row)
 {
     const json_t *granted = granted_in(rights, channel);
@@ -177,12 +182,15 @@ static bool admit_channel(const struct api_request *req, const struct search_rig
         return false;
     }
     if (note->is_protected) {
-        (void)json_object_update(row, stream);
+        if (stream != NULL && json_object_update(row, stream) != 0) {
+            (void)api_check(req, WEIR_ENOMEM, "search");
+        }
         return granted != NULL;
     }
     const Weir__DirectoryEntry *live = directory_live(req->node->live_channels, channel);
-    if (live != NULL && live->is_rerun && json_is_true(json_object_get(row, "live"))) {
-        (void)json_object_set_new(row, "rerun", json_true());
+    if (live != NULL && live->is_rerun && json_is_true(json_object_get(row, "live")) &&
+        json_object_set_new(row, "rerun", json_true()) != 0) {
+        (void)api_check(req, WEIR_ENOMEM, "search");
     }
     return watch_site_lists_channel(req->views, channel);
 }
@@ -211,7 +219,7 @@ static bool shows_video(const struct api_request *req, const struct search_right
            watch_broadcast_is_public(req->views, channel, node_id_parse(broadcast), started_ms);
 }
 
-bool search_admit_row(const struct api_request *req, const struct search_rights *rights,
+bool search_admit_row(struct api_request *req, const struct search_rights *rights,
                       enum search_list list, const struct search_note *note, json_t *row)
 {
     if (list == SEARCH_CATEGORIES) {
@@ -220,8 +228,11 @@ bool search_admit_row(const struct api_request *req, const struct search_rights 
     const char *channel = search_row_channel(list, row);
     bool is_shown = list == SEARCH_CHANNELS ? admit_channel(req, rights, channel, note, row)
                                             : shows_video(req, rights, channel, note, row);
-    if (is_shown) {
-        channel_byline_add(req->views, channel, row);
+    if (!is_shown) {
+        return false;
     }
-    return is_shown;
+    json_t *whole = channel_byline_add(req->views, channel, json_incref(row));
+    const int rc = whole != NULL ? 0 : WEIR_ENOMEM;
+    json_decref(whole);
+    return api_check(req, rc, "search");
 }

@@ -19,8 +19,9 @@ struct search_rights {
  * request is answered. */
 bool search_ask_rights(struct api_request *req, const struct search_query *query,
                        const json_t *answer, struct search_rights *ret_rights);
-/* False: the reader must not see the row. True: it has its remaining fields. */
-bool search_admit_row(const struct api_request *req, const struct search_rights *rights,
+/* False: the reader must not see the row, or the request was answered. True: it has its remaining
+ * fields. */
+bool search_admit_row(struct api_request *req, const struct search_rights *rights,
                       enum search_list list, const struct search_note *note, json_t *row);
 /* True: the homes were asked about the channel, and the reader sees nothing of it. */
 bool search_refuses_channel(const struct search_rights *rights, const char *channel);

@@ -10,10 +10,10 @@
 #include "net/http/relayed.h"
 #include "nodes/api/accounts/password.h"
 #include "nodes/api/accounts/session.h"
-#include "nodes/api/staff/staff.h"
+#include "nodes/api/grants/rights.h"
 #include "nodes/api/site.h"
 #include "nodes/api/sso/provider.h"
-#include "nodes/api/grants/rights.h"
+#include "nodes/api/staff/staff.h"
 #include "nodes/runtime/cookie.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/site/policy/sso.h"
@@ -368,14 +368,15 @@ static bool connect_account(struct api_request *req, const struct visit *v, bool
 static bool make_person_cookie(struct api_request *req, const struct oidc_person *p,
                                char ret_line[COOKIE_LINE_MAX])
 {
-    return make_cookie(req, PERSON_COOKIE, PERSON_S,
-                       JSON_OBJECT(JSON_TEXT("identity", p->identity), JSON_TEXT("email", p->email),
-                                   JSON_TEXT("refresh_token", p->proof.refresh_token),
-                                   JSON_TEXT("session", p->proof.session),
-                                   JSON_SHARE_IF_ANY("values", p->proof.values),
-                                   JSON_INT("sources", p->proof.sources),
-                                   JSON_INT("confirmed_ms", p->proof.confirmed_ms)),
-                       ret_line);
+    return make_cookie(
+        req, PERSON_COOKIE, PERSON_S,
+        JSON_OBJECT(JSON_TEXT("identity", p->identity), JSON_TEXT("email", p->email),
+                    JSON_TEXT("refresh_token", p->proof.refresh_token),
+                    JSON_TEXT("session", p->proof.session),
+                    JSON_WHEN(p->proof.values != NULL, JSON_SHARE("values", p->proof.values)),
+                    JSON_INT("sources", p->proof.sources),
+                    JSON_INT("confirmed_ms", p->proof.confirmed_ms)),
+        ret_line);
 }
 
 /* What the cookie has no room for comes with the next log-in. */

@@ -72,7 +72,7 @@ static json_t *losses_json(const struct upload *u)
             strbuf_put(&message, separator);
             separator = ", ";
             put_loss(&message, kind, &loss);
-            (void)json_array_append_new(missing, loss_json(kind, &loss));
+            missing = json_with_element(missing, loss_json(kind, &loss));
         }
     }
     const char *warning = "incomplete";
@@ -121,7 +121,7 @@ static json_t *original_json(const char *channel, const struct upload *u)
             JSON_OBJECT(JSON_INT("number", t->number), JSON_FLAG("used", t->is_used),
                         JSON_INT("channels", t->channels), JSON_TEXT("language", t->language),
                         JSON_TEXT("title", t->title));
-        (void)json_array_append_new(tracks, track);
+        tracks = json_with_element(tracks, track);
     }
     json_t *path = json_sprintf("/api/channels/%s/uploads/%016" PRIx64 "/original", channel, u->id);
     return JSON_OBJECT(JSON_TAKE("original", path), JSON_TAKE("audio_tracks", tracks));

@@ -65,7 +65,7 @@ static json_t *types_json(uint32_t types)
     json_t *list = json_array();
     for (enum webhook_type type = 0; type < WEBHOOK_TYPES; type++) {
         if ((types & (1U << type)) != 0) {
-            (void)json_array_append_new(list, json_string(webhook_type_names[type]));
+            list = json_with_element(list, json_string(webhook_type_names[type]));
         }
     }
     return list;
@@ -94,7 +94,7 @@ static json_t *stored_hook_json(struct api_request *req, const struct webhook *h
             JSON_OBJECT(JSON_TEXT("cause", webhook_is_gone(&health) ? "gone" : "failing"),
                         JSON_INT("since_ms", health.since_ms), JSON_INT("status", health.status),
                         JSON_TEXT("problem", health.problem));
-        (void)json_object_set_new(json, "disabled", disabled);
+        json = json_with_field(json, "disabled", disabled);
     }
     return json;
 }
@@ -103,7 +103,7 @@ static json_t *hooks_json(struct api_request *req, const struct webhook_list *li
 {
     json_t *all = json_array();
     for (unsigned i = 0; i < list->n; i++) {
-        (void)json_array_append_new(all, stored_hook_json(req, &list->at[i]));
+        all = json_with_element(all, stored_hook_json(req, &list->at[i]));
     }
     return all;
 }
@@ -136,13 +136,14 @@ static json_t *delivery_json(struct api_request *req, const struct webhook_deliv
                        JSON_TAKE("event", event != NULL ? event : json_null()));
 }
 
-static void list_delivery(struct api_request *req, const char *event_id, json_t *list)
+static json_t *list_delivery(struct api_request *req, const char *event_id, json_t *list)
 {
     struct webhook_delivery delivery;
     if (webhook_delivery_get(req->views, req->id, event_id, &delivery) == 0) {
-        (void)json_array_append_new(list, delivery_json(req, &delivery));
+        list = json_with_element(list, delivery_json(req, &delivery));
     }
     webhook_delivery_close(&delivery);
+    return list;
 }
 
 static void get_deliveries(struct api_request *req)
@@ -155,10 +156,10 @@ static void get_deliveries(struct api_request *req)
     }
     json_t *list = json_array();
     for (unsigned i = MIN(b.pending.n, WEBHOOK_KEPT); i > 0; i--) {
-        list_delivery(req, b.pending.at[i - 1], list);
+        list = list_delivery(req, b.pending.at[i - 1], list);
     }
     for (unsigned i = 0; i < MIN(b.recent.n, WEBHOOK_KEPT); i++) {
-        list_delivery(req, b.recent.at[i], list);
+        list = list_delivery(req, b.recent.at[i], list);
     }
     api_reply(req, 200,
               JSON_OBJECT(JSON_TAKE("deliveries", list), JSON_INT("pending", b.pending.total)));
@@ -226,7 +227,7 @@ static void reply_with_secret(struct api_request *req, const struct addition *a)
     json_t *answer = hook_json(&a->hook, a->secrets.url);
     (void)sodium_bin2base64(secret, sizeof(secret), a->secrets.key, sizeof(a->secrets.key),
                             sodium_base64_VARIANT_ORIGINAL);
-    (void)json_object_set_new(answer, "secret", json_sprintf("whsec_%s", secret));
+    answer = json_with_field(answer, "secret", json_sprintf("whsec_%s", secret));
     api_reply(req, 201, answer);
 }
 

@@ -363,7 +363,7 @@ int webhook_event_describe(const struct node *node, struct zones *zones,
         *ret_json = NULL;
         return rc == WEIR_ENOTFOUND ? 0 : rc;
     }
-    (void)json_object_set_new(d.data, "listed", json_boolean(d.is_listed));
+    d.data = json_with_field(d.data, "listed", json_boolean(d.is_listed));
     *ret_json = webhook_event_json(node, event, d.path, d.data);
     return *ret_json != NULL ? 0 : WEIR_ENOMEM;
 }
@@ -373,6 +373,12 @@ bool webhook_event_is_listed(const json_t *json)
     return json_is_true(json_object_get(json_object_get(json, "data"), "listed"));
 }
 
+/* The member must exist. This allocates nothing, so it can't fail. */
+static void blank(json_t *data, const char *member)
+{
+    (void)json_object_iter_set_new(data, json_object_iter_at(data, member), json_null());
+}
+
 static bool redact_user(struct views *views, int64_t time_ms, json_t *data, const char *member)
 {
     const char *user = json_string_value(json_object_get(data, member));
@@ -380,7 +386,7 @@ static bool redact_user(struct views *views, int64_t time_ms, json_t *data, cons
                          !accounts_hides_author(views, user, time_ms))) {
         return false;
     }
-    (void)json_object_set_new(data, member, json_null());
+    blank(data, member);
     return true;
 }
 
@@ -390,6 +396,6 @@ void webhook_event_redact(struct views *views, const char *id, json_t *json)
     int64_t time_ms = webhook_event_time_ms(id);
     (void)redact_user(views, time_ms, data, "by");
     if (redact_user(views, time_ms, data, "user") && json_object_get(data, "text") != NULL) {
-        (void)json_object_set_new(data, "text", json_null());
+        blank(data, "text");
     }
 }

@@ -3,6 +3,7 @@
 #include <strings.h>
 
 #include "base/text/strbuf.h"
+#include "net/json/grow.h"
 #include "nodes/chat/irc/irc.h"
 
 #define CAPABILITIES "twitch.tv/tags twitch.tv/commands twitch.tv/membership"
@@ -115,9 +116,9 @@ static void on_privmsg(struct irc *irc, struct irc_line *line)
         (void)snprintf(usage, sizeof(usage), "Usage: /%s %s", slash->name, slash->usage);
         irc_notice(irc, room, slash->failed, usage);
     } else {
-        (void)json_object_set_new(request, "room", json_string(room));
-        (void)json_object_set_new(request, "reply_to",
-                                  parent >= 0 ? json_integer(parent) : json_null());
+        request = json_with_field(request, "room", json_string(room));
+        request =
+            json_with_field(request, "reply_to", parent >= 0 ? json_integer(parent) : json_null());
         (void)irc_request_add(irc, json_incref(request), slash, line->client_nonce);
     }
     json_decref(request);

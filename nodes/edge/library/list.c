@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "net/json/grow.h"
 #include "nodes/edge/library/ranking.h"
 #include "nodes/edge/library/visitor.h"
 #include "nodes/edge/listings/json.h"
@@ -193,7 +194,7 @@ static json_t *last_live_json(struct visitor *visitor)
             ms = v->ended_ms;
         }
     }
-    return ms != 0 ? json_integer(ms) : NULL;
+    return ms != 0 ? json_integer(ms) : json_null();
 }
 
 static json_t *page_json(struct selection *s)
@@ -215,10 +216,14 @@ static json_t *answer_json(struct selection *s)
     char next[RANKING_CURSOR_SIZE];
     const bool is_live = lifecycle_live(index->views, index->channel) != NULL &&
                          list_reader_sees(&s->visitor.reader, WATCH_LIVE);
-    json_t *answer = json_pack(
-        "{s:s, s:b, s:o, s:s?, s:I, s:o*}", "channel", index->channel, "live", is_live,
-        "broadcasts", page_json(s), "next", ranking_next(&s->ranking, next) ? next : NULL, "total",
-        (json_int_t)s->ranking.total, "last_live_ms", last_live_json(&s->visitor));
+    json_t *answer =
+        json_pack("{s:s, s:b, s:o, s:s?, s:I}", "channel", index->channel, "live", is_live,
+                  "broadcasts", page_json(s), "next", ranking_next(&s->ranking, next) ? next : NULL,
+                  "total", (json_int_t)s->ranking.total);
+    json_t *last_live = last_live_json(&s->visitor);
+    if (!json_is_null(last_live)) {
+        answer = json_with_field(answer, "last_live_ms", last_live);
+    }
     return list_reader_mark(&s->visitor.reader, answer);
 }
 

@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "net/json/grow.h"
 #include "nodes/edge/library/list.h"
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/listings/reader.h"
@@ -82,7 +83,7 @@ static void list_by_start(const struct endpoint_call *call)
     if (page && answer != NULL) {
         char next[24];
         (void)snprintf(next, sizeof(next), "%" PRId64, l.next);
-        (void)json_object_set_new(answer, "next", l.next > 0 ? json_string(next) : json_null());
+        answer = json_with_field(answer, "next", l.next > 0 ? json_string(next) : json_null());
     }
     edge_answer_json(ex, list_reader_mark(&l.reader, answer));
 }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "net/json/grow.h"
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/listings/kept.h"
 #include "nodes/edge/listings/streams.h"
@@ -27,29 +28,37 @@ static void add_to(json_t *category, const char *name, uint64_t n)
 }
 
 /* A category has the spelling of its first stream, and the first picture. */
-void edge_categories_add(json_t *by_name, const struct edge_stream *s)
+json_t *edge_categories_add(json_t *by_name, const struct edge_stream *s)
 {
     char key[sizeof("0123456789abcdef")];
     if (s->category[0] == '\0') {
-        return;
+        return by_name;
     }
     (void)snprintf(key, sizeof(key), "%" PRIx64, s->category_key);
     json_t *category = json_object_get(by_name, key);
     if (category == NULL) {
         category = json_pack("{s:s, s:i, s:i, s:n}", "name", s->category, "channels", 0, "viewers",
                              0, "thumbnail");
-        (void)json_object_set_new(by_name, key, category);
+        if (json_object_set_new(by_name, key, category) != 0) {
+            json_decref(by_name);
+            return NULL;
+        }
     }
     add_to(category, "channels", 1);
     add_to(category, "viewers", s->viewers);
     if (s->has_thumbnail && json_is_null(json_object_get(category, "thumbnail"))) {
-        (void)json_object_set_new(category, "thumbnail", edge_thumb_json(s->channel, s->broadcast));
+        json_t *path = edge_thumb_json(s->channel, s->broadcast);
+        return json_unless_failed(by_name, json_object_set_new(category, "thumbnail", path));
     }
+    return by_name;
 }
 
 /* NULL: out of memory. */
 static json_t *categories_json(json_t *by_name)
 {
+    if (by_name == NULL) {
+        return NULL;
+    }
     json_t **all = malloc((json_object_size(by_name) + 1) * sizeof(json_t *));
     if (all == NULL) {
         return NULL;
@@ -63,7 +72,7 @@ static json_t *categories_json(json_t *by_name)
     }
     qsort(all, n, sizeof(json_t *), by_popularity);
     for (size_t i = 0; i < n; i++) {
-        (void)json_array_append(list, all[i]);
+        list = json_with_element(list, json_incref(all[i]));
     }
     free(all);
     return json_pack("{s:o}", "categories", list);

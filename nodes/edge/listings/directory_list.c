@@ -121,7 +121,8 @@ static void collect_some(struct directory_list *list)
 static void count_some(struct directory_list *list)
 {
     for (unsigned i = 0; i < STEP_STREAMS && list->next < list->n; i++) {
-        edge_categories_add(list->categories, list->by[EDGE_VIEWERS][list->next++]);
+        list->categories =
+            edge_categories_add(list->categories, list->by[EDGE_VIEWERS][list->next++]);
     }
     if (list->next == list->n) {
         list->phase = LIST_COMPLETE;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/text/strbuf.h"
+#include "net/json/grow.h"
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/listings/reader.h"
 #include "nodes/services/video/broadcast_json.h"
@@ -55,7 +56,7 @@ static int add_video(void *data, struct event_place place, uint64_t id)
     if (!sees) {
         video = paywall_lock(video, p->reader.channel, id, tier);
     }
-    (void)json_object_set_new(video, "date", json_string(event_day_format(place.day, date)));
+    video = json_with_field(video, "date", json_string(event_day_format(place.day, date)));
     return json_array_append_new(p->videos, video) == 0 ? 0 : WEIR_ENOMEM;
 }
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "media/package/rendition.h"
+#include "net/json/grow.h"
 #include "nodes/edge/listings/profiles.h"
 #include "nodes/runtime/json/dump.h"
 #include "nodes/services/viewers/viewers.h"
@@ -49,7 +50,7 @@ json_t *edge_tags_json(const struct account_channel *a)
 {
     json_t *tags = json_array();
     for (uint32_t i = 0; i < a->n_tags; i++) {
-        (void)json_array_append_new(tags, json_string(a->tags[i]));
+        tags = json_with_element(tags, json_string(a->tags[i]));
     }
     return tags;
 }
@@ -77,7 +78,7 @@ json_t *edge_channel_json(const struct edge *e, const struct account_channel *a)
                   "created_ms", (json_int_t)a->created_ms, "owner_display_name", owner,
                   "subscribers", (json_int_t)subscribers, "followers", (json_int_t)followers,
                   "closed", closed, "settings", channel_settings_json(e->node, a->name, true));
-    channel_look_add(e->node, a, json);
+    json = channel_look_add(e->node, a, json);
     return json;
 }
 

@@ -3,6 +3,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "net/json/grow.h"
 #include "nodes/edge/listings/json.h"
 #include "nodes/services/admission/guard.h"
 #include "nodes/services/video/broadcast_json.h"
@@ -71,9 +72,14 @@ static json_t *preview_json(const struct seller *s, const struct lifecycle_broad
 {
     int tier = preview_tier(s, b->id, is_for_list);
     if (tier == 0) {
-        return NULL;
+        return json_null();
     }
     return paywall_lock(broadcast_json(s->views, s->channel, b), s->channel, b->id, tier);
+}
+
+static json_t *with_preview(json_t *object, json_t *preview)
+{
+    return json_is_null(preview) ? object : json_with_field(object, "preview", preview);
 }
 
 struct newest {
@@ -85,12 +91,12 @@ struct newest {
 static int add_video(void *data, const struct lifecycle_broadcast *b)
 {
     struct newest *n = data;
-    json_t *video = NULL;
+    json_t *video = json_null();
     if (b->ended_ms != 0 && lifecycle_is_recording(b)) {
         video = preview_json(n->seller, b, true);
     }
-    if (video != NULL && json_array_append_new(n->list, video) != 0) {
-        return WEIR_ENOMEM;
+    if (!json_is_null(video)) {
+        n->list = json_with_element(n->list, video);
     }
     return ++n->n_read == READ_MAX || json_array_size(n->list) == VIDEOS_MAX;
 }
@@ -109,10 +115,10 @@ static json_t *about_live(const struct seller *s)
         return json_object();
     }
     const struct lifecycle_channel *live = lifecycle_live(s->views, s->channel);
-    json_t *preview = live != NULL ? preview_json(s, &live->broadcast, false) : NULL;
+    json_t *preview = live != NULL ? preview_json(s, &live->broadcast, false) : json_null();
     struct newest newest = {.seller = s, .list = json_array()};
     (void)lifecycle_broadcasts(s->views, s->channel, add_video, &newest);
-    return json_pack("{s:o*, s:o}", "preview", preview, "videos", newest.list);
+    return json_with_field(with_preview(json_object(), preview), "videos", newest.list);
 }
 
 /* What does not exist looks like a draft. */
@@ -127,8 +133,8 @@ static json_t *about_video(const struct seller *s, uint64_t id)
     if (lifecycle_broadcast(s->views, s->channel, id, &b) != 0) {
         return about_nothing();
     }
-    return json_pack("{s:o, s:o*}", "video_tier", needed_json(s, id), "preview",
-                     preview_json(s, &b, false));
+    return with_preview(json_pack("{s:o}", "video_tier", needed_json(s, id)),
+                        preview_json(s, &b, false));
 }
 
 static json_t *about_clip(const struct seller *s, uint64_t id)
@@ -137,14 +143,13 @@ static json_t *about_clip(const struct seller *s, uint64_t id)
     if (clip_get(s->views, s->channel, id, &clip) != 0) {
         return about_nothing();
     }
-    json_t *preview = NULL;
+    json_t *preview = json_null();
     int tier = preview_tier(s, clip.broadcast, false);
     if (tier > 0) {
         preview =
             paywall_lock(clip_json(s->views, s->channel, &clip), s->channel, clip.broadcast, tier);
     }
-    return json_pack("{s:o, s:o*}", "video_tier", needed_json(s, clip.broadcast), "preview",
-                     preview);
+    return with_preview(json_pack("{s:o}", "video_tier", needed_json(s, clip.broadcast)), preview);
 }
 
 static json_t *about_subject(const struct seller *s, struct http_exchange *ex)
@@ -182,8 +187,8 @@ static json_t *tiers_json(const struct seller *s)
     (void)chat_policy(s->views, s->channel, &policy);
     for (uint32_t tier = 1; tier <= AUDIENCE_TIER_MAX; tier++) {
         json_t *json = paywall_tier_json(s->node, s->channel, tier);
-        (void)json_object_set_new(json, "emotes", json_integer(count_emotes(policy, tier)));
-        (void)json_array_append_new(list, json);
+        json = json_with_field(json, "emotes", json_integer(count_emotes(policy, tier)));
+        list = json_with_element(list, json);
     }
     weir__chat_policy__free_unpacked(policy, NULL);
     return list;
@@ -205,9 +210,9 @@ static void get_offer(const struct endpoint_call *call)
         json_pack("{s:i, s:o, s:o, s:i, s:o}", "share", (int)policy_share(s.node), "prices",
                   prices_json(&prices), "tiers", tiers_json(&s), "channel_tier", s.channel_tier,
                   "live_tier", needed_json(&s, WATCH_LIVE));
-    (void)json_object_update_new(json, about_subject(&s, call->ex));
+    json = json_with_fields(json, about_subject(&s, call->ex));
     if (s.has_previews || s.channel_tier == 0) {
-        channel_byline_add(s.views, s.channel, json);
+        json = channel_byline_add(s.views, s.channel, json);
     }
     edge_answer_json(call->ex, json);
 }

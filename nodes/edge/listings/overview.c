@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "net/json/grow.h"
 #include "nodes/edge/hls/options.h"
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/listings/kept.h"
@@ -78,10 +79,10 @@ static json_t *chat_json(struct views *views, struct recording *r, int64_t durat
         (void)chat_steps(views, r->channel, r->broadcast.started_ms, add_step, &a);
     }
     for (unsigned i = 0; i < a.n; i++) {
-        (void)json_array_append_new(messages, json_integer(a.bins[i].messages));
+        messages = json_with_element(messages, json_integer(a.bins[i].messages));
         if (is_moment(&a, i) && recording_position_of(r, a.bins[i].peak_ms, &ms) == 0 &&
             !recording_is_cut(r, ms)) {
-            (void)json_array_append_new(moments, json_integer(ms));
+            moments = json_with_element(moments, json_integer(ms));
         }
     }
     return json_pack("{s:I, s:o, s:o}", "step_ms", (json_int_t)a.bin_ms, "messages", messages,
@@ -142,8 +143,8 @@ static json_t *add_published(json_t *timeline, const struct node *node, const st
 {
     const struct lifecycle_channel *c = published_live(node, r->channel);
     if (c != NULL && c->broadcast.id == r->id) {
-        (void)json_object_set_new(timeline, "published_ms",
-                                  json_integer(lifecycle_live_size(c).us / 1000));
+        timeline = json_with_field(timeline, "published_ms",
+                                   json_integer(lifecycle_live_size(c).us / 1000));
     }
     return timeline;
 }

@@ -134,8 +134,8 @@ const struct edge_profile *edge_profile(struct edge_profiles *p, const char *cha
     json_t *json = json_pack("{s:s, s:s, s:s, s:s, s:s, s:o}", "title", a.title, "category",
                              a.category, "language", a.language, "owner", a.owner, "display_name",
                              display_name, "tags", edge_tags_json(&a));
-    shown_name_add(p->views, a.owner, json, "shown_name");
-    channel_identity_add(p->views, channel, json);
+    json = shown_name_add(p->views, a.owner, json, "shown_name");
+    json = channel_identity_add(p->views, channel, json);
     char *text = json != NULL ? json_dump_printable(json) : NULL;
     profile = text != NULL ? calloc(1, sizeof(*profile)) : NULL;
     json_decref(json);

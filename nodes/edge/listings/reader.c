@@ -1,5 +1,6 @@
 #include "nodes/edge/listings/reader.h"
 
+#include "net/json/grow.h"
 #include "nodes/services/admission/guard.h"
 #include "nodes/services/relays/relays.h"
 #include "nodes/site/audience/paywall.h"
@@ -48,7 +49,7 @@ bool list_reader_has_paywall(const struct list_reader *reader)
 json_t *list_reader_mark(const struct list_reader *reader, json_t *answer)
 {
     if (reader->has_left_out) {
-        (void)json_object_set_new(answer, "is_partial", json_true());
+        answer = json_with_field(answer, "is_partial", json_true());
     }
     return answer;
 }

@@ -223,7 +223,7 @@ const struct edge_stream *const *edge_streams_by(const struct edge_streams *s,
 
 json_t *edge_streams_categories(const struct edge_streams *s)
 {
-    return s->list.categories;
+    return s->list.all != NULL ? s->list.categories : json_null();
 }
 
 /* --- Pages --- */

@@ -50,10 +50,12 @@ int edge_streams_page(struct edge_streams *streams, const struct edge_streams_qu
 /* Negative: `a` comes first. EDGE_NEWEST or EDGE_VIEWERS. */
 int edge_stream_compare(enum edge_order order, const struct edge_stream *a,
                         const struct edge_stream *b);
-/* The categories of the present list, by their keys; borrowed. NULL: none. */
+/* The categories of the present list, by their keys; borrowed. JSON's null: there is no list yet.
+ * NULL: out of memory. */
 json_t *edge_streams_categories(const struct edge_streams *streams);
-/* Counts a stream in such an object. Streams must come with the most watched first. */
-void edge_categories_add(json_t *categories, const struct edge_stream *stream);
+/* Counts a stream in such an object. Streams must come with the most watched first. Takes the
+ * object, and returns it or NULL. */
+json_t *edge_categories_add(json_t *categories, const struct edge_stream *stream);
 
 extern const char *const edge_order_names[EDGE_ORDERS];
 

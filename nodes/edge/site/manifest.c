@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "media/image/logo.h"
+#include "net/json/grow.h"
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/site/page.h"
 #include "nodes/site/branding.h"
@@ -13,13 +14,14 @@ struct waiter {
     struct http_exchange *ex;
 };
 
-static void add_setting(const struct node *node, const char *setting, json_t *members,
-                        const char *member)
+static json_t *add_setting(const struct node *node, const char *setting, json_t *members,
+                           const char *member)
 {
     struct site_value value;
     if (site_setting_get(node, setting, &value)) {
-        (void)json_object_set_new(members, member, json_string(value.text));
+        members = json_with_field(members, member, json_string(value.text));
     }
+    return members;
 }
 
 /* The members that replace those of the file. */
@@ -27,12 +29,12 @@ static json_t *own_members(const struct node *node)
 {
     char logo[SITE_IMAGE_PATH_SIZE];
     json_t *members = json_object();
-    add_setting(node, "name", members, "name");
-    add_setting(node, "name", members, "short_name");
-    add_setting(node, "welcome", members, "description");
-    add_setting(node, "color", members, "theme_color");
+    members = add_setting(node, "name", members, "name");
+    members = add_setting(node, "name", members, "short_name");
+    members = add_setting(node, "welcome", members, "description");
+    members = add_setting(node, "color", members, "theme_color");
     if (site_image_path(node, SITE_LOGO, logo)) {
-        (void)json_object_set_new(members, "icons",
+        members = json_with_field(members, "icons",
                                   json_pack("[{s:s, s:o, s:s}]", "src", logo, "sizes",
                                             json_sprintf("%dx%d", LOGO_SIDE, LOGO_SIDE), "type",
                                             "image/webp"));

@@ -1,6 +1,7 @@
 /* /api/oembed: how other sites embed a channel or broadcast (https://oembed.com, version 1.0). */
 #include <string.h>
 
+#include "net/json/grow.h"
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/site/moved.h"
 #include "nodes/edge/site/page.h"
@@ -74,10 +75,10 @@ static json_t *answer_json(const struct edge_subject *s, struct size box)
     /* A picture must have a size, and fit as well. */
     if (answer != NULL && edge_subject_picture(s, &picture) && picture.width > 0 &&
         picture.width <= box.width && picture.height <= box.height) {
-        (void)json_object_set_new(answer, "thumbnail_url",
-                                  json_sprintf("%s%s", s->site, picture.path));
-        (void)json_object_set_new(answer, "thumbnail_width", json_integer(picture.width));
-        (void)json_object_set_new(answer, "thumbnail_height", json_integer(picture.height));
+        answer =
+            json_with_field(answer, "thumbnail_url", json_sprintf("%s%s", s->site, picture.path));
+        answer = json_with_field(answer, "thumbnail_width", json_integer(picture.width));
+        answer = json_with_field(answer, "thumbnail_height", json_integer(picture.height));
     }
     return answer;
 }

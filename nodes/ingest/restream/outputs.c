@@ -9,6 +9,7 @@
 #include "media/codec/opus.h"
 #include "media/rtmp/amf0.h"
 #include "media/rtmp/client.h"
+#include "net/json/grow.h"
 #include "nodes/ingest/restream/audio_choice.h"
 #include "nodes/ingest/restream/converter.h"
 #include "nodes/ingest/restream/filler.h"
@@ -429,7 +430,7 @@ json_t *outputs_json(const struct outputs *o)
             json_pack("{s:s, s:s?, s:I, s:I, s:I}", "state", state_of(o, t), "problem", t->problem,
                       "sent_bytes", (json_int_t)t->sent_bytes, "dropped_frames",
                       (json_int_t)t->dropped, "failures", (json_int_t)t->failures);
-        (void)json_object_set_new(all, t->target.id, one);
+        all = json_with_field(all, t->target.id, one);
     }
     return all;
 }

@@ -5,6 +5,7 @@
 
 #include "base/text/strbuf.h"
 #include "base/text/url.h"
+#include "net/json/grow.h"
 #include "net/json/text.h"
 #include "nodes/ingest/udp/gathering.h"
 #include "nodes/services/encoders/whip.h"
@@ -33,9 +34,9 @@ static json_t *list_json(const struct candidates *list, bool of_other_nodes)
     json_t *array = json_array();
     for (const struct candidate *c = list->at; c < list->at + list->n; c++) {
         if ((c->target == CANDIDATE_OTHER_NODE) == of_other_nodes) {
-            json_array_append_new(array,
-                                  json_pack("{s:s, s:i, s:b}", "host", c->host, "port", c->port,
-                                            "confirmed", c->target != CANDIDATE_UNKNOWN));
+            array = json_with_element(array,
+                                      json_pack("{s:s, s:i, s:b}", "host", c->host, "port", c->port,
+                                                "confirmed", c->target != CANDIDATE_UNKNOWN));
         }
     }
     return array;

@@ -8,6 +8,7 @@
 #include "base/env_call.h"
 #include "base/logging.h"
 #include "base/text/strbuf.h"
+#include "net/json/grow.h"
 #include "net/json/text.h"
 #include "nodes/commands/https/command.h"
 #include "nodes/commands/https/report.h"
@@ -132,7 +133,7 @@ static void post_lease(void *data, struct http_exchange *ex)
 static int read_run(struct env_call *call)
 {
     struct job *job = call->data;
-    certificate_files_read(job->data_dir, job->texts);
+    job->texts = certificate_files_read(job->data_dir, job->texts);
     return 0;
 }
 
@@ -149,7 +150,7 @@ static void respond(struct job *job, int rc)
 {
     http_on_abort(job->ex, NULL, NULL);
     if (rc != 0) {
-        (void)json_object_set_new(job->texts, "message", json_string(job->err.text));
+        job->texts = json_with_field(job->texts, "message", json_string(job->err.text));
     }
     char *text = json_to_text(job->texts, JSON_COMPACT);
     if (text == NULL) {

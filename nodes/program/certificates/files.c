@@ -4,9 +4,10 @@
 #include <string.h>
 
 #include "clients/cli/admin.h"
+#include "net/json/grow.h"
 #include "nodes/commands/https/folder.h"
 
-void certificate_files_read(const char *data_dir, json_t *texts)
+json_t *certificate_files_read(const char *data_dir, json_t *texts)
 {
     static const struct {
         const char *member, *file;
@@ -14,9 +15,12 @@ void certificate_files_read(const char *data_dir, json_t *texts)
     const struct machine_path folder = machine_path(data_dir, "https");
     for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
         char *text = https_read_file(folder.text, parts[i].file, NULL);
-        (void)json_object_set_new(texts, parts[i].member, json_string(text));
+        if (text != NULL) {
+            texts = json_with_field(texts, parts[i].member, json_string(text));
+        }
         free(text);
     }
+    return texts;
 }
 
 static int take_plan(const char *data_dir, const char *text, struct error *err)

@@ -8,8 +8,8 @@
 
 #include "base/error.h"
 
-/* Sets the members whose files can be read. */
-void certificate_files_read(const char *data_dir, json_t *texts);
+/* Sets the members whose files can be read. Takes `texts`, and returns it or NULL. */
+json_t *certificate_files_read(const char *data_dir, json_t *texts);
 
 struct certificate_offer {
     const json_t *texts;        /* each may be missing */

@@ -4,6 +4,7 @@
 #include "base/text/strbuf.h"
 #include "config/move/json.h"
 #include "config/move/stored.h"
+#include "net/json/grow.h"
 #include "net/json/text.h"
 #include "nodes/commands/restore/start.h"
 #include "nodes/program/domain/priv.h"
@@ -61,22 +62,22 @@ static json_t *hosts_json(const struct config_node *self)
     for (unsigned i = 0; i < NODE_ADDRESSES; i++) {
         const struct config_address *at = node_address(self, i);
         if (at->port != 0) {
-            (void)json_object_set_new(hosts, node_addresses[i].name, json_string(at->host));
+            hosts = json_with_field(hosts, node_addresses[i].name, json_string(at->host));
         }
     }
     return hosts;
 }
 
 /* The site's address without site.url. NULL: others can't know this node by its line. */
-static json_t *own_url_json(const struct config *config)
+static json_t *with_own_url(json_t *state, const struct config *config)
 {
     char url[CONFIG_URL_MAX];
     struct site_address own;
     if (site_address_parse(start_site_url(config, url), &own, NULL) != 0 ||
         config_is_loopback(own.at.host)) {
-        return NULL;
+        return state;
     }
-    return json_string(own.url);
+    return json_with_field(state, "own_url", json_string(own.url));
 }
 
 static void get_state(void *data, struct http_exchange *ex)
@@ -102,13 +103,14 @@ static void get_state(void *data, struct http_exchange *ex)
         {"has_stripe", strcmp(c->payments_provider, "stripe") == 0},
     };
     uint16_t rtmp_port = c->site_rtmp.port != 0 ? c->site_rtmp.port : node->self->rtmp.port;
-    json_t *state = json_pack("{s:s, s:o*, s:o, s:i, s:i, s:i, s:o, s:o}", "url", c->site_url,
-                              "own_url", own_url_json(c), "move", site_move_json(&d->move),
-                              "http_port", c->listen.http.port, "https_port", d->own_https_port,
-                              "rtmp_port", rtmp_port, "hosts", hosts_json(node->self), "relays",
-                              has_views ? relays_hosts_json(node->relays) : json_object());
+    json_t *state =
+        json_pack("{s:s, s:o, s:i, s:i, s:i, s:o, s:o}", "url", c->site_url, "move",
+                  site_move_json(&d->move), "http_port", c->listen.http.port, "https_port",
+                  d->own_https_port, "rtmp_port", rtmp_port, "hosts", hosts_json(node->self),
+                  "relays", has_views ? relays_hosts_json(node->relays) : json_object());
+    state = with_own_url(state, c);
     for (size_t i = 0; i < sizeof(facts) / sizeof(facts[0]); i++) {
-        (void)json_object_set_new(state, facts[i].name, json_boolean(facts[i].is_true));
+        state = json_with_field(state, facts[i].name, json_boolean(facts[i].is_true));
     }
     respond(ex, 200, state);
 }

@@ -6,7 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/error.h"
 #include "base/text/affix.h"
+#include "net/json/grow.h"
 
 #define LINE_SIZE 1024
 #define HELP      "# HELP "
@@ -39,12 +41,12 @@ static void begin_family(struct reader *r, const char *type_line)
     }
     if (json_object_get(r->sum, name) == NULL) {
         json_t *family = json_pack("{s:s++, s:{}}", "head", r->help, "\n", type_line, "values");
-        (void)json_object_set_new(r->sum, name, family);
+        r->sum = json_with_field(r->sum, name, family);
     }
     r->values = json_object_get(json_object_get(r->sum, name), "values");
 }
 
-static void add_series(const struct reader *r, char *line)
+static void add_series(struct reader *r, char *line)
 {
     char *space = strrchr(line, ' ');
     if (r->values == NULL || space == NULL) {
@@ -54,7 +56,7 @@ static void add_series(const struct reader *r, char *line)
     double value = strtod(space + 1, NULL);
     json_t *known = json_object_get(r->values, line);
     if (known == NULL) {
-        (void)json_object_set_new(r->values, line, json_real(value));
+        r->sum = json_unless_failed(r->sum, json_object_set_new(r->values, line, json_real(value)));
     } else if (!r->takes_highest) {
         (void)json_real_set(known, json_real_value(known) + value);
     } else if (value > json_real_value(known)) {
@@ -62,11 +64,11 @@ static void add_series(const struct reader *r, char *line)
     }
 }
 
-void metrics_sum_add(json_t *sum, const uint8_t *text, size_t len, enum metrics_sum_kinds kinds)
+json_t *metrics_sum_add(json_t *sum, const uint8_t *text, size_t len, enum metrics_sum_kinds kinds)
 {
     struct reader r = {.sum = sum, .kinds = kinds};
     size_t at = 0;
-    while (at < len) {
+    while (r.sum != NULL && at < len) {
         char line[LINE_SIZE];
         const uint8_t *end = memchr(text + at, '\n', len - at);
         size_t n = end != NULL ? (size_t)(end - text) - at : len - at;
@@ -80,12 +82,16 @@ void metrics_sum_add(json_t *sum, const uint8_t *text, size_t len, enum metrics_
             add_series(&r, line);
         }
     }
+    return r.sum;
 }
 
 void metrics_sum_render(json_t *sum, struct bytes *out)
 {
     const char *name = NULL;
     json_t *family = NULL;
+    if (sum == NULL) {
+        out->error = WEIR_ENOMEM;
+    }
     json_object_foreach(sum, name, family)
     {
         const char *series = NULL;

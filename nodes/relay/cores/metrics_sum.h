@@ -10,8 +10,8 @@
 
 enum metrics_sum_kinds { METRICS_ALL, METRICS_WITHOUT_GAUGES };
 
-/* `sum` begins as an empty object. Without memory, it lacks some values. */
-void metrics_sum_add(json_t *sum, const uint8_t *text, size_t len, enum metrics_sum_kinds kinds);
+/* `sum` begins as an empty object. Takes it, and returns it. NULL: out of memory. */
+json_t *metrics_sum_add(json_t *sum, const uint8_t *text, size_t len, enum metrics_sum_kinds kinds);
 void metrics_sum_render(json_t *sum, struct bytes *out);
 
 #endif

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "net/json/grow.h"
 #include "nodes/program/metrics_page.h"
 #include "nodes/relay/cores/metrics_sum.h"
 #include "nodes/relay/cores/shared.h"
@@ -30,10 +31,12 @@ struct scrape {
     struct source sources[N_ROWS];
 };
 
-static void add_rendered(json_t *sum, struct bytes *text)
+static json_t *add_rendered(json_t *sum, struct bytes *text)
 {
-    metrics_sum_add(sum, text->data, text->len, METRICS_ALL);
+    sum = json_unless_failed(sum, bytes_error(text));
+    sum = metrics_sum_add(sum, text->data, text->len, METRICS_ALL);
     bytes_reset(text);
+    return sum;
 }
 
 /* NULL: out of memory. */
@@ -43,13 +46,13 @@ static struct http_body *render(const struct scrape *scrape)
     struct bytes text;
     bytes_init(&text, METRICS_PAGE_BYTES_MAX);
     scrape->render_own(scrape->data, &text);
-    add_rendered(sum, &text);
+    sum = add_rendered(sum, &text);
     metrics_sum_render(scrape->ended, &text);
-    add_rendered(sum, &text);
+    sum = add_rendered(sum, &text);
     for (unsigned row = 0; row < N_ROWS; row++) {
         const struct http_body *own = scrape->sources[row].text;
         if (own != NULL) {
-            metrics_sum_add(sum, own->data, own->len, METRICS_ALL);
+            sum = metrics_sum_add(sum, own->data, own->len, METRICS_ALL);
         }
     }
     metrics_sum_render(sum, &text);
@@ -153,8 +156,10 @@ void scrape_remove(struct scrape *scrape, unsigned row)
 {
     struct source *source = &scrape->sources[row];
     if (source->text != NULL) {
-        metrics_sum_add(scrape->ended, source->text->data, source->text->len,
-                        METRICS_WITHOUT_GAUGES);
+        /* After a failure, the counters begin again, as after a restart. */
+        json_t *ended = metrics_sum_add(scrape->ended, source->text->data, source->text->len,
+                                        METRICS_WITHOUT_GAUGES);
+        scrape->ended = ended != NULL ? ended : json_object();
         http_body_unref(source->text);
     }
     if (source->call != NULL) {

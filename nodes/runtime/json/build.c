@@ -1,23 +1,5 @@
 #include "nodes/runtime/json/build.h"
 
-json_t *json_with_field(json_t *object, const char *name, json_t *value)
-{
-    if (json_object_set_new(object, name, value) != 0) {
-        json_decref(object);
-        return NULL;
-    }
-    return object;
-}
-
-json_t *json_with_element(json_t *list, json_t *element)
-{
-    if (json_array_append_new(list, element) != 0) {
-        json_decref(list);
-        return NULL;
-    }
-    return list;
-}
-
 json_t *json_object_of(const struct json_field *fields)
 {
     json_t *object = json_object();
@@ -48,9 +30,4 @@ json_t *json_text_or_null(const char *text)
 struct json_field json_text_if_any(const char *name, const char *text)
 {
     return JSON_WHEN(text != NULL, JSON_TEXT(name, text));
-}
-
-struct json_field json_take_if_any(const char *name, json_t *json)
-{
-    return JSON_WHEN(json != NULL, JSON_TAKE(name, json));
 }

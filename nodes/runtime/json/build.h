@@ -11,6 +11,8 @@
 #include <jansson.h>
 #include <stdbool.h>
 
+#include "net/json/grow.h"
+
 struct json_field {
     const char *name;
     json_t *value; /* NULL: it has failed */
@@ -30,17 +32,10 @@ struct json_field {
 /* These take a NULL text for null, or omit its field. */
 #define JSON_TEXT_OR_NULL(name, text) JSON_TAKE(name, json_text_or_null(text))
 #define JSON_TEXT_IF_ANY(name, text)  json_text_if_any(name, text)
-/* These omit the field of a NULL value, even if that is a failure. Prefer JSON_WHEN. */
-#define JSON_TAKE_IF_ANY(name, json)  json_take_if_any(name, json)
-#define JSON_SHARE_IF_ANY(name, json) json_take_if_any(name, json_incref(json))
 
 #define JSON_OBJECT(...) json_object_of((const struct json_field[]){__VA_ARGS__, {.is_end = true}})
 /* The names of its fields are NULL. */
 #define JSON_LIST(...) json_array_of((const struct json_field[]){__VA_ARGS__, {.is_end = true}})
-
-/* For a value that is built in steps. These return the first argument, or NULL. */
-json_t *json_with_field(json_t *object, const char *name, json_t *value);
-json_t *json_with_element(json_t *list, json_t *element);
 
 /* --- For the macros --- */
 
@@ -50,6 +45,5 @@ json_t *json_object_of(const struct json_field *fields);
 json_t *json_array_of(const struct json_field *elements);
 json_t *json_text_or_null(const char *text);
 struct json_field json_text_if_any(const char *name, const char *text);
-struct json_field json_take_if_any(const char *name, json_t *json);
 
 #endif

@@ -2,25 +2,27 @@
 
 #include <string.h>
 
+#include "net/json/grow.h"
 #include "proto/homes.pb-c.h"
 
-static void append(json_t *array, const char *kind, const char *subject, const char *text,
-                   bool is_failure)
+static json_t *append(json_t *array, const char *kind, const char *subject, const char *text,
+                      bool is_failure)
 {
-    (void)json_array_append_new(array, json_pack("{s:s, s:s, s:s, s:b}", "kind", kind, "subject",
-                                                 subject, "text", text, "failure", is_failure));
+    array = json_with_element(array, json_pack("{s:s, s:s, s:s, s:b}", "kind", kind, "subject",
+                                               subject, "text", text, "failure", is_failure));
+    return array;
 }
 
 json_t *problems_json(const struct problems *list)
 {
     json_t *array = json_array();
     for (const struct problem *p = list->at; p < list->at + list->n; p++) {
-        append(array, problem_kind_name(p->kind), p->subject, p->text, p->is_failure);
+        array = append(array, problem_kind_name(p->kind), p->subject, p->text, p->is_failure);
     }
     return array;
 }
 
-void problems_json_merge(json_t *by_node, const struct frame *reply)
+json_t *problems_json_merge(json_t *by_node, const struct frame *reply)
 {
     Weir__HomesReply *m = weir__homes_reply__unpack(NULL, reply->attachment_len, reply->attachment);
     for (size_t i = 0; m != NULL && i < m->n_problems; i++) {
@@ -28,11 +30,12 @@ void problems_json_merge(json_t *by_node, const struct frame *reply)
         json_t *array = json_array();
         for (size_t k = 0; k < report->n_problems; k++) {
             const Weir__NodeProblem *p = report->problems[k];
-            append(array, p->kind, p->subject, p->text, p->is_failure != 0);
+            array = append(array, p->kind, p->subject, p->text, p->is_failure != 0);
         }
-        (void)json_object_set_new(by_node, report->node, array);
+        by_node = json_with_field(by_node, report->node, array);
     }
     weir__homes_reply__free_unpacked(m, NULL);
+    return by_node;
 }
 
 static const char *field(const json_t *problem, const char *name)
@@ -53,7 +56,7 @@ static bool sorts_before(const json_t *row, const json_t *other)
     return false;
 }
 
-static void insert_sorted(json_t *rows, json_t *row)
+static json_t *insert_sorted(json_t *rows, json_t *row)
 {
     size_t low = 0;
     size_t high = json_array_size(rows);
@@ -65,20 +68,21 @@ static void insert_sorted(json_t *rows, json_t *row)
             low = middle + 1;
         }
     }
-    (void)json_array_insert_new(rows, low, row);
+    rows = json_unless_failed(rows, json_array_insert_new(rows, low, row));
+    return rows;
 }
 
 json_t *problems_json_rows(json_t *by_node)
 {
-    json_t *rows = json_array();
+    json_t *rows = by_node != NULL ? json_array() : NULL;
     const char *node = NULL;
     json_t *problems = NULL;
     json_object_foreach(by_node, node, problems)
     {
         for (size_t i = 0; i < json_array_size(problems); i++) {
             json_t *row = json_pack("{s:s}", "node", node);
-            (void)json_object_update(row, json_array_get(problems, i));
-            insert_sorted(rows, row);
+            row = json_with_fields(row, json_incref(json_array_get(problems, i)));
+            rows = insert_sorted(rows, row);
         }
     }
     return rows;

@@ -9,8 +9,9 @@
 
 /* An array. NULL: out of memory. */
 json_t *problems_json(const struct problems *list);
-/* Adds a broker's reply to an object that has such an array for each node's name. */
-void problems_json_merge(json_t *by_node, const struct frame *reply);
+/* Adds a broker's reply to an object that has such an array for each node's name. Takes the
+ * object, and returns it or NULL. */
+json_t *problems_json_merge(json_t *by_node, const struct frame *reply);
 /* The problems of such an object in one array, each with the field `node`. They are sorted by node,
  * kind and subject. NULL: out of memory. */
 json_t *problems_json_rows(json_t *by_node);

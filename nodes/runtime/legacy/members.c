@@ -1,5 +1,6 @@
 #include "nodes/runtime/legacy/members.h"
 
+#include "net/json/grow.h"
 #include "nodes/homes/division.h"
 #include "views/views.h"
 
@@ -21,9 +22,10 @@ void legacy_read_store_status(int status, struct member_facts *facts)
     }
 }
 
-void legacy_describe_views(const struct homes *homes, json_t *answer)
+json_t *legacy_describe_views(const struct homes *homes, json_t *answer)
 {
-    (void)json_object_set_new(answer, "divided", json_boolean(homes_are_divided(homes)));
+    answer = json_with_field(answer, "divided", json_boolean(homes_are_divided(homes)));
+    return answer;
 }
 
 bool legacy_has_table(const struct homes *homes)

@@ -16,7 +16,7 @@ void legacy_read_version(const json_t *answer, struct member_facts *facts);
 void legacy_read_store_status(int status, struct member_facts *facts);
 
 /* Adds the member `divided`, which commands of 0.3 need, to the answer of /internal/views. */
-void legacy_describe_views(const struct homes *homes, json_t *answer);
+json_t *legacy_describe_views(const struct homes *homes, json_t *answer);
 
 /* A route of 0.3 names a partition, but not their count. The number means the same channels only
  * when both nodes have the controller's table, which they then keep. The other node states that in

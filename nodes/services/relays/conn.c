@@ -6,6 +6,7 @@
 
 #include "base/logging.h"
 #include "base/text/url.h"
+#include "net/json/grow.h"
 #include "nodes/services/health/condition.h"
 #include "nodes/services/relays/priv.h"
 #include "nodes/services/viewers/reports.h"
@@ -46,7 +47,7 @@ json_t *relays_hosts_json(struct node_relays *relays)
         const struct relay_conn *conn = list_entry(it, struct relay_conn, in_relays);
         if (conn->handle.name[0] != '\0') {
             const struct url_host host = url_host(conn->authority);
-            (void)json_object_set_new(hosts, conn->handle.name, json_stringn(host.name, host.len));
+            hosts = json_with_field(hosts, conn->handle.name, json_stringn(host.name, host.len));
         }
     }
     return hosts;
@@ -128,7 +129,7 @@ static json_t *public_nodes(const struct config *config)
     for (uint32_t i = 0; i < config->n_nodes; i++) {
         const struct config_node *n = &config->nodes[i];
         if (n->standing == CONFIG_NODE_IN && n->public_url[0] != '\0') {
-            (void)json_array_append_new(urls, json_string(n->public_url));
+            urls = json_with_element(urls, json_string(n->public_url));
         }
     }
     return urls;
@@ -212,8 +213,8 @@ static void send_lease(struct relay_conn *conn)
                               "now_ms", (json_int_t)env_wall_ms(conn->relays->node->env), "held_ms",
                               (json_int_t)(held_us / 1000), "unready", is_unready);
     if (gets_extension(conn)) {
-        (void)json_object_set_new(lease, "extended_ms",
-                                  json_integer(conn->relays->node->config->media_no_quorum_ms));
+        lease = json_with_field(lease, "extended_ms",
+                                json_integer(conn->relays->node->config->media_no_quorum_ms));
     }
     if (c->lags.max_us > 0 && !describe_lags(&c->lags, lease)) {
         json_decref(lease);

@@ -1,5 +1,6 @@
 /* Tells relays the public addresses of the homes (nodes/upstream/home_table.h), so that their
  * requests need no further node. */
+#include "net/json/grow.h"
 #include "nodes/services/forwarding/forward.h"
 #include "nodes/services/relays/priv.h"
 
@@ -8,18 +9,19 @@ struct listing {
     json_t *indexes; /* by address */
 };
 
-static void add_home(struct listing *l, const struct config_node *home, json_t *row)
+static json_t *add_home(struct listing *l, const struct config_node *home, json_t *row)
 {
     const char *url = home->public_url;
     if (url[0] == '\0') {
-        return;
+        return row;
     }
     if (json_object_get(l->indexes, url) == NULL) {
-        (void)json_object_set_new(l->indexes, url,
-                                  json_integer((json_int_t)json_array_size(l->urls)));
-        (void)json_array_append_new(l->urls, json_string(url));
+        l->indexes =
+            json_with_field(l->indexes, url, json_integer((json_int_t)json_array_size(l->urls)));
+        l->urls = json_with_element(l->urls, json_string(url));
     }
-    (void)json_array_append(row, json_object_get(l->indexes, url));
+    row = json_with_element(row, json_incref(json_object_get(l->indexes, url)));
+    return row;
 }
 
 /* A joining home forwards the requests until it serves. Where every node is a home, relays keep to
@@ -35,9 +37,9 @@ static json_t *describe(const struct node *node)
             homes_targets(node->homes, p, &targets);
         }
         for (unsigned i = 0; i < targets.n; i++) {
-            add_home(&l, targets.at[i], row);
+            row = add_home(&l, targets.at[i], row);
         }
-        (void)json_array_append_new(rows, row);
+        rows = json_with_element(rows, row);
     }
     json_decref(l.indexes);
     return json_pack("{s:o, s:o}", "urls", l.urls, "partitions", rows);

@@ -2,14 +2,10 @@
 
 #include <inttypes.h>
 
+#include "nodes/runtime/json/build.h"
 #include "nodes/services/video/thumbnail.h"
 #include "nodes/site/audience/origins.h"
 #include "views/accounts/draft.h"
-
-static json_t *true_or_absent(bool condition)
-{
-    return condition ? json_true() : NULL;
-}
 
 static json_t *basics_json(struct views *views, const struct recording *r,
                            const Weir__RecordingDetails *details)
@@ -25,9 +21,9 @@ static json_t *basics_json(struct views *views, const struct recording *r,
     (void)recording_views(r, &n_views);
     n_views += info.views;
     return json_pack(
-        "{s:o, s:b, s:I, s:o?, s:I, s:o, s:s?, s:s, s:s, s:I, s:I}", "broadcast",
+        "{s:o, s:b, s:I, s:o, s:I, s:o, s:s?, s:s, s:s, s:I, s:I}", "broadcast",
         json_sprintf("%016" PRIx64, r->id), "live", is_live, "started_ms",
-        (json_int_t)b->started_ms, "ended_ms", is_live ? NULL : json_integer(b->ended_ms),
+        (json_int_t)b->started_ms, "ended_ms", is_live ? json_null() : json_integer(b->ended_ms),
         "duration_ms", (json_int_t)(duration_us / 1000), "playlist",
         json_sprintf("/hls/%s/vod/%016" PRIx64 ".m3u8", r->channel, r->id), "thumbnail",
         thumbnail_path(r, details, thumbnail) ? thumbnail : NULL, "title", info.title, "category",
@@ -40,7 +36,7 @@ static json_t *unrecorded_json(const struct recording *r)
     for (unsigned i = 0; i < r->n_gaps; i++) {
         us += r->gaps[i].span.to.position_us - r->gaps[i].span.from.position_us;
     }
-    return r->n_gaps > 0 ? json_integer(us / 1000) : NULL;
+    return json_integer(us / 1000);
 }
 
 static json_t *optional_json(struct views *views, const struct recording *r,
@@ -56,19 +52,21 @@ static json_t *optional_json(struct views *views, const struct recording *r,
     }
     const bool is_draft = lifecycle_is_upload(b) && level != NULL &&
                           accounts_is_draft(views, r->channel, r->id, &audience);
-    return json_pack("{s:s*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*}", "audience", level, "rerun",
-                     true_or_absent(lifecycle_is_rerun(b)), "uploaded",
-                     true_or_absent(lifecycle_is_upload(b)), "draft", true_or_absent(is_draft),
-                     "has_gaps", true_or_absent(r->n_gaps > 0), "unrecorded_ms", unrecorded_json(r),
-                     "date_ms", details->date_ms != 0 ? json_integer(details->date_ms) : NULL);
+    return JSON_OBJECT(JSON_TEXT_IF_ANY("audience", level),
+                       JSON_WHEN(lifecycle_is_rerun(b), JSON_FLAG("rerun", true)),
+                       JSON_WHEN(lifecycle_is_upload(b), JSON_FLAG("uploaded", true)),
+                       JSON_WHEN(is_draft, JSON_FLAG("draft", true)),
+                       JSON_WHEN(r->n_gaps > 0, JSON_FLAG("has_gaps", true)),
+                       JSON_WHEN(r->n_gaps > 0, JSON_TAKE("unrecorded_ms", unrecorded_json(r))),
+                       JSON_WHEN(details->date_ms != 0, JSON_INT("date_ms", details->date_ms)));
 }
 
 static json_t *details_json(const Weir__RecordingDetails *d)
 {
-    return json_pack("{s:s*, s:o*, s:o*}", "description",
-                     d->description[0] != '\0' ? d->description : NULL, "thumbnail_ms",
-                     d->has_frame ? json_integer(d->frame_ms) : NULL, "has_own_thumbnail",
-                     true_or_absent(d->image != 0));
+    return JSON_OBJECT(
+        JSON_WHEN(d->description[0] != '\0', JSON_TEXT("description", d->description)),
+        JSON_WHEN(d->has_frame, JSON_INT("thumbnail_ms", d->frame_ms)),
+        JSON_WHEN(d->image != 0, JSON_FLAG("has_own_thumbnail", true)));
 }
 
 static json_t *render(struct views *views, const char *channel, uint64_t id, bool with_details)

@@ -6,6 +6,7 @@
 
 #include "media/intake/plan.h"
 #include "media/package/rendition.h"
+#include "net/json/grow.h"
 #include "nodes/services/video/source_copy.h"
 #include "nodes/site/stream_settings.h"
 #include "views/accounts/private_complete.h"
@@ -249,7 +250,7 @@ static json_t *names_json(const struct ladder_name *names, unsigned n)
 {
     json_t *list = json_array();
     for (unsigned i = 0; i < n; i++) {
-        (void)json_array_append_new(list, json_string(names[i].text));
+        list = json_with_element(list, json_string(names[i].text));
     }
     return list;
 }

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <sys/param.h>
 
+#include "net/json/grow.h"
 #include "views/origin/origin.h"
 
 #define COPIES_MAX           100  /* in one response */
@@ -77,7 +78,7 @@ json_t *recording_cuts_json(const struct recording *r)
         for (; i < n && cut_at(r, i).from_us / 1000 <= joined.to_us / 1000; i++) {
             joined.to_us = MAX(joined.to_us, cut_at(r, i).to_us);
         }
-        (void)json_array_append_new(list, range_json(joined));
+        list = json_with_element(list, range_json(joined));
     }
     return list;
 }
@@ -110,7 +111,7 @@ json_t *recording_missing_json(struct recording *r)
     while (next_missing(r, &rest, &missing)) {
         const struct range range = {missing.from.position_us, missing.to.position_us};
         if (range.from_us < range.to_us) {
-            (void)json_array_append_new(list, range_json(range));
+            list = json_with_element(list, range_json(range));
         }
     }
     return list;
@@ -122,13 +123,12 @@ json_t *recording_gaps_json(const struct recording *r)
     for (unsigned i = 0; i < r->n_gaps; i++) {
         const struct recording_span *span = &r->gaps[i].span;
         json_t *gap = range_json((struct range){span->from.position_us, span->to.position_us});
-        (void)json_object_set_new(gap, "reason",
-                                  json_string(recording_gap_name(r->gaps[i].reason)));
+        gap = json_with_field(gap, "reason", json_string(recording_gap_name(r->gaps[i].reason)));
         int64_t length_us = 0;
         const bool is_known = recording_gap_length(&r->gaps[i], &length_us);
-        (void)json_object_set_new(gap, "length_ms",
-                                  is_known ? json_integer(length_us / 1000) : json_null());
-        (void)json_array_append_new(list, gap);
+        gap = json_with_field(gap, "length_ms",
+                              is_known ? json_integer(length_us / 1000) : json_null());
+        list = json_with_element(list, gap);
     }
     return list;
 }
@@ -160,10 +160,10 @@ json_t *recording_purge_json(const char *channel, uint64_t broadcast)
     static const char *const folders[] = {"", "vod/", "split/", "split/vod/"};
     json_t *list = json_array();
     for (size_t i = 0; i < sizeof(folders) / sizeof(folders[0]); i++) {
-        (void)json_array_append_new(
+        list = json_with_element(
             list, json_sprintf("/hls/%s/%s%016" PRIx64 "*", channel, folders[i], broadcast));
     }
-    (void)json_array_append_new(list, json_sprintf("/hls/%s/thumb.jpg", channel));
+    list = json_with_element(list, json_sprintf("/hls/%s/thumb.jpg", channel));
     return list;
 }
 
@@ -181,13 +181,12 @@ static int add_paths(void *data, uint64_t copy)
 {
     struct copy_listing *l = data;
     if (l->n_read++ == COPIES_MAX) {
-        (void)json_array_append_new(l->list, json_sprintf("/hls/%s/*", l->channel));
+        l->list = json_with_element(l->list, json_sprintf("/hls/%s/*", l->channel));
         return 1;
     }
     json_t *paths = recording_purge_json(l->channel, copy);
     (void)json_array_remove(paths, json_array_size(paths) - 1); /* the list has the thumbnail */
-    (void)json_array_extend(l->list, paths);
-    json_decref(paths);
+    l->list = json_with_elements(l->list, paths);
     return 0;
 }
 
@@ -206,7 +205,7 @@ static int add_if_untraced(void *data, const struct lifecycle_broadcast *b)
     }
     if (b->origin == ORIGIN_RECORDED_RERUN &&
         origins_of_copy(l->views, l->channel, b->id, stop_at_first, NULL) == 0) {
-        (void)json_array_append_new(l->list, json_sprintf("%016" PRIx64, b->id));
+        l->list = json_with_element(l->list, json_sprintf("%016" PRIx64, b->id));
     }
     return json_array_size(l->list) == COPIES_MAX;
 }
@@ -214,8 +213,10 @@ static int add_if_untraced(void *data, const struct lifecycle_broadcast *b)
 json_t *recording_add_copies(json_t *response, struct views *views, const char *channel,
                              const struct lifecycle_broadcast *removed)
 {
-    struct copy_listing paths = {.channel = channel, .list = json_object_get(response, "purge")};
+    struct copy_listing paths = {.channel = channel,
+                                 .list = json_incref(json_object_get(response, "purge"))};
     (void)copies_of_origin(views, channel, removed->id, add_paths, &paths);
+    response = json_with_field(response, "purge", paths.list);
     return recording_add_untraced(response, views, channel, removed->start_offset);
 }
 
@@ -224,8 +225,8 @@ json_t *recording_add_untraced(json_t *response, struct views *views, const char
 {
     struct copy_listing untraced = {views, channel, start_offset, json_array(), 0};
     (void)lifecycle_broadcasts(views, channel, add_if_untraced, &untraced);
-    if (json_array_size(untraced.list) > 0) {
-        (void)json_object_set(response, "untraced_reruns", untraced.list);
+    if (untraced.list == NULL || json_array_size(untraced.list) > 0) {
+        response = json_with_field(response, "untraced_reruns", json_incref(untraced.list));
     }
     json_decref(untraced.list);
     return response;

@@ -16,7 +16,7 @@ json_t *recording_export_json(struct recording *r);
 /* The paths that caches must drop after a cut or a deletion; `*` stands for any ending. */
 json_t *recording_purge_json(const char *channel, uint64_t broadcast);
 /* Adds the paths of its copies to the response's `purge`, and lists the later recorded reruns whose
- * origins are unknown. Returns `response`, which may be NULL. */
+ * origins are unknown. Takes `response`, and returns it or NULL. */
 json_t *recording_add_copies(json_t *response, struct views *views, const char *channel,
                              const struct lifecycle_broadcast *removed);
 /* Only `untraced_reruns`, for removed recordings from this start offset on. */

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/text/strbuf.h"
+#include "net/json/grow.h"
 #include "nodes/services/viewers/away.h"
 #include "nodes/services/viewers/groups.h"
 
@@ -23,7 +24,7 @@ json_t *viewer_reports_answer_relay(struct viewers *viewers, const char *region,
         if (viewers_take_report(viewers, key, region, &seen, &counts)) {
             json_t *pair =
                 json_pack("[I, I]", (json_int_t)counts.all, (json_int_t)counts.in_region);
-            (void)json_object_set_new(figures, key, pair);
+            figures = json_with_field(figures, key, pair);
         }
         sketch_close(&seen);
     }

@@ -10,6 +10,7 @@
 #include "base/text/url.h"
 #include "net/http/parse.h"
 #include "net/http/streamed.h"
+#include "net/json/grow.h"
 #include "nodes/runtime/cookie.h"
 #include "nodes/services/relays/relays.h"
 #include "nodes/services/viewers/person.h"
@@ -386,11 +387,11 @@ json_t *steering_relays_json(const struct node *node, struct http_exchange *ex, 
     if (channel == NULL && !needs_trust && asked != NULL) {
         include_asked(&choice, asked);
     }
-    json_t *list = choice.n > 0 ? json_array() : NULL;
+    json_t *list = choice.n > 0 ? json_array() : json_null();
     for (unsigned i = 0; i < choice.n; i++) {
         const struct relay_entry *relay = choice.relays[i];
-        (void)json_array_append_new(list,
-                                    json_pack("{s:s, s:s, s:s, s:o*}", "name", relay->name,
+        list =
+            json_with_element(list, json_pack("{s:s, s:s, s:s, s:o*}", "name", relay->name,
                                               "region", relay->region, "public", relay->public_url,
                                               "trusted", relay->trusted ? json_true() : NULL));
     }

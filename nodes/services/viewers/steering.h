@@ -25,7 +25,8 @@ bool steering_turns_away(const struct node *node, struct http_exchange *ex, cons
 void steering_keep_place(const struct node *node, struct person person);
 
 /* The viewer's relays for a channel, the best first. `channel` may be NULL. They are trusted ones
- * if the channel is protected, or the request has the parameter `trusted`. NULL: there are none. */
+ * if the channel is protected, or the request has the parameter `trusted`. JSON's null: there are
+ * none. NULL: out of memory. */
 json_t *steering_relays_json(const struct node *node, struct http_exchange *ex,
                              const char *channel);
 

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "net/json/grow.h"
 #include "nodes/site/channel_settings.h"
 
 bool paywall_is_shown(const struct node *node, const char *channel)
@@ -40,18 +41,21 @@ json_t *paywall_lock(json_t *video, const char *channel, uint64_t broadcast, int
     json_object_foreach_safe(video, next, name, value)
     {
         if (is_among(name, emptied)) {
-            (void)json_object_set_new(video, name,
-                                      json_is_string(value) ? json_string("") : json_integer(0));
+            json_t *empty = json_is_string(value) ? json_string("") : json_integer(0);
+            if (json_object_set_new(video, name, empty) != 0) {
+                json_decref(video);
+                return NULL;
+            }
         } else if (!is_among(name, shown)) {
             (void)json_object_del(video, name);
         }
     }
     if (json_is_string(json_object_get(video, "thumbnail"))) {
-        (void)json_object_set_new(
+        video = json_with_field(
             video, "thumbnail",
             json_sprintf("/api/channels/%s/offer/%016" PRIx64 "/thumb.jpg", channel, broadcast));
     }
-    (void)json_object_update_new(video, json_pack("{s:b, s:i}", "locked", true, "tier", tier));
+    video = json_with_fields(video, json_pack("{s:b, s:i}", "locked", true, "tier", tier));
     return video;
 }
 

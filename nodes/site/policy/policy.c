@@ -4,6 +4,7 @@
 #include <strings.h>
 #include <sys/param.h>
 
+#include "net/json/grow.h"
 #include "nodes/site/channel_settings.h"
 
 const char *const policy_signup_modes[] = {[CONFIG_SIGNUP_CLOSED] = "closed",
@@ -121,7 +122,7 @@ json_t *policy_categories_json(const struct node *node)
     (void)site_setting_get(node, "categories", &list);
     for (const char *name = strtok_r(list.text, "\n", &rest); name != NULL;
          name = strtok_r(NULL, "\n", &rest)) {
-        (void)json_array_append_new(names, json_string(name));
+        names = json_with_element(names, json_string(name));
     }
     return names;
 }

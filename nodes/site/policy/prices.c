@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/text/strbuf.h"
+#include "net/json/grow.h"
 
 #define BLANKS     " \t"
 #define QUOTED_MAX 40
@@ -143,10 +144,10 @@ json_t *prices_json(const struct prices *prices)
     json_t *list = json_array();
     for (unsigned i = 0; i < prices->n; i++) {
         const struct price *p = &prices->items[i];
-        (void)json_array_append_new(
-            list, json_pack("{s:s, s:i, s:[i, i, i]}", "currency", p->currency, "digits",
-                            payments_digits(p->currency), "tiers", (int)p->minor[0],
-                            (int)p->minor[1], (int)p->minor[2]));
+        list = json_with_element(list,
+                                 json_pack("{s:s, s:i, s:[i, i, i]}", "currency", p->currency,
+                                           "digits", payments_digits(p->currency), "tiers",
+                                           (int)p->minor[0], (int)p->minor[1], (int)p->minor[2]));
     }
     return list;
 }

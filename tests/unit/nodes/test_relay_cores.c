@@ -107,8 +107,8 @@ static void assert_sum(enum metrics_sum_kinds kinds, const char *expected)
     json_t *sum = json_object();
     struct bytes out;
     bytes_init(&out, 1024);
-    metrics_sum_add(sum, (const uint8_t *)text, strlen(text), METRICS_ALL);
-    metrics_sum_add(sum, (const uint8_t *)text, strlen(text), kinds);
+    sum = metrics_sum_add(sum, (const uint8_t *)text, strlen(text), METRICS_ALL);
+    sum = metrics_sum_add(sum, (const uint8_t *)text, strlen(text), kinds);
     metrics_sum_render(sum, &out);
     bytes_put_u8(&out, 0);
     assert_non_null(strstr((const char *)out.data, expected));

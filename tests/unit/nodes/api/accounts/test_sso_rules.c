@@ -49,7 +49,8 @@ static bool allows(const char *names, const char *text)
     json_t *claims = json_loads(text, 0, NULL);
     json_t *values = json_object();
     assert_non_null(claims);
-    (void)sso_values_add(values, claims, names, rules);
+    uint64_t found = 0;
+    assert_int_equal(sso_values_add(values, claims, names, rules, &found), 0);
     bool may_stream = sso_rules_allow_streaming(rules, values);
     json_decref(claims);
     json_decref(values);

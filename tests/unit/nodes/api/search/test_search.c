@@ -414,6 +414,7 @@ static void failed_allocation__leaves_nothing_out_of_a_response(void **state)
     broadcast();
     RUN_UNTIL(has("/api/search?q=lighthouse", "broadcasts", LIGHTHOUSE));
     assert_true(has("/api/search?q=lighthuose", "meant", "\"The old lighthouse\""));
+    expect_error_or_whole_response("/api/channels/demo");
     expect_error_or_whole_response("/api/videos");
     expect_error_or_whole_response("/api/search?q=lighthouse");
     expect_error_or_whole_response("/api/search?q=lighthuose");
