@@ -7,6 +7,7 @@
 #include "base/text/strbuf.h"
 #include "clients/cli/admin.h"
 #include "clients/cli/cli.h"
+#include "clients/cli/json.h"
 #include "views/chat/settings.h"
 
 bool chat_owner_parse_time(const char *text, uint32_t *ret_seconds)
@@ -122,7 +123,7 @@ static void print_row(const struct chat_owner *o, const json_t *ban)
     const char *reason = admin_text(ban, "reason");
     const json_t *until = json_object_get(ban, "until");
     if (o->json) {
-        (void)json_dumpf(ban, stdout, JSON_COMPACT);
+        cli_put_json(json_deep_copy(ban), JSON_COMPACT);
         printf("\n");
         return;
     }
@@ -163,7 +164,7 @@ bool chat_owner_answer(struct chat_owner *o, const char *room, const json_t *ans
         return print_page(o, room, answer);
     }
     if (o->json) {
-        (void)json_dumpf(answer, stdout, JSON_COMPACT);
+        cli_put_json(json_deep_copy(answer), JSON_COMPACT);
         printf("\n");
     } else if (strcmp(o->type, "set") == 0) {
         printf("%s: %s is now %u\n", room, chat_setting_infos[o->setting].name, o->value);

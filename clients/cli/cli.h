@@ -118,6 +118,8 @@ enum cli_exit cli_fail(enum cli_exit status, const char *fmt, ...)
 /* True when standard output can take a secret that is shown only once. Else the reason is on
  * stderr: it is closed, the disk is full, or the reader is gone. */
 bool cli_output_ready(void);
+/* A part of the output could not be made, for lack of memory. */
+void cli_note_incomplete_output(void);
 /* The exit status of the process: lost output turns success into failure. */
 int cli_finish(int status);
 /* cli_finish for every way out of the process, such as --help: for on_exit(). */

@@ -17,6 +17,14 @@ enum cli_exit cli_print_json(json_t *json)
     return CLI_OK;
 }
 
+void cli_put_json(json_t *json, size_t flags)
+{
+    if (json == NULL || json_dumpf(json, stdout, flags) != 0) {
+        cli_note_incomplete_output();
+    }
+    json_decref(json);
+}
+
 json_t *cli_json_hex(const uint8_t *data, size_t len)
 {
     char *text = malloc(2 * len + 1);

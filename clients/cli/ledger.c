@@ -95,7 +95,10 @@ static enum cli_exit export_json(struct admin_call *a, const struct admin_reques
     }
     enum cli_exit rv = read_pages(a, request, entries);
     if (rv == CLI_OK) {
-        (void)json_object_set(a->answer, "entries", entries); /* replacing a value can't fail */
+        if (json_object_set(a->answer, "entries", entries) != 0) {
+            json_decref(entries);
+            return cli_fail(CLI_FAILED, "out of memory");
+        } /* replacing a value can't fail */
         rv = cli_print_json(json_incref(a->answer));
     }
     json_decref(entries);

@@ -37,6 +37,7 @@ bool cli_output_ready(void)
 
 /* The first reason why output was lost; later calls don't return it. */
 static int lost_errno;
+static bool lacks_a_part;
 
 static bool is_lost_write(int why)
 {
@@ -55,10 +56,16 @@ bool cli_output_flush(void)
     return false;
 }
 
+void cli_note_incomplete_output(void)
+{
+    lacks_a_part = true;
+}
+
 int cli_finish(int status)
 {
     if (cli_output_flush()) {
-        return status;
+        return lacks_a_part ? (int)cli_fail(CLI_FAILED, "out of memory: the output is incomplete")
+                            : status;
     }
     /* For "weir ... | head" this is no error. */
     if (!reader_gone()) {

@@ -4,6 +4,7 @@
 
 #include "clients/cli/admin.h"
 #include "clients/cli/login.h"
+#include "net/json/grow.h"
 #include "views/accounts/accounts.h"
 
 #define SCOPES         "chat, channel, captions, account or admin"
@@ -164,7 +165,7 @@ static void take_scopes(struct cli_parser *p, char *list)
         if (i == n_known) {
             cli_refuse(p, "--scopes: '%s' is no scope; expected " SCOPES, word);
         }
-        (void)json_array_append_new(scopes, json_string(known[i]));
+        scopes = json_with_element(scopes, json_string(known[i]));
     }
     if (json_array_size(scopes) == 0) {
         cli_refuse(p, "--scopes: expected " SCOPES);

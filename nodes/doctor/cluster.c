@@ -185,6 +185,9 @@ void doctor_check_problems(struct doctor *d)
         return;
     }
     const json_t *problems = cluster_problems_ask(&ask);
+    if (problems == NULL) {
+        doctor_report(d, FINDING_UNKNOWN, "Run it again with more memory.", "out of memory");
+    }
     for (size_t i = 0; i < json_array_size(problems); i++) {
         const char *node = NULL;
         const char *text = NULL;

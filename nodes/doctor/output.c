@@ -2,6 +2,7 @@
 
 #include "clients/cli/json.h"
 #include "config/redact.h"
+#include "net/json/grow.h"
 
 static const char *const status_names[FINDING_STATUSES] = {
     [FINDING_GOOD] = "good",       [FINDING_UNUSED] = "unused",   [FINDING_UNKNOWN] = "unknown",
@@ -23,7 +24,7 @@ static void make_printable(char *text)
 
 void doctor_output_begin(struct doctor_output *out, bool json)
 {
-    *out = (struct doctor_output){.findings = json ? json_array() : NULL};
+    *out = (struct doctor_output){.is_json = json, .findings = json ? json_array() : NULL};
 }
 
 void doctor_output_add(struct doctor_output *out, const char *subject, struct finding finding)
@@ -34,10 +35,10 @@ void doctor_output_add(struct doctor_output *out, const char *subject, struct fi
     make_printable(finding.text);
     make_printable(finding.remedy);
     out->counts[finding.status]++;
-    if (out->findings != NULL) {
-        (void)json_array_append_new(out->findings,
-                                    json_pack("{s:s, s:s, s:s, s:s?}", "subject", subject, "status",
-                                              status, "text", finding.text, "remedy", remedy));
+    if (out->is_json) {
+        out->findings = json_with_element(
+            out->findings, json_pack("{s:s, s:s, s:s, s:s?}", "subject", subject, "status", status,
+                                     "text", finding.text, "remedy", remedy));
         return;
     }
     printf("%-8s %-13s %s\n", status, subject, finding.text);
@@ -49,7 +50,7 @@ void doctor_output_add(struct doctor_output *out, const char *subject, struct fi
 enum cli_exit doctor_output_end(struct doctor_output *out)
 {
     const unsigned *n = out->counts;
-    if (out->findings == NULL) {
+    if (!out->is_json) {
         printf("\nproblems: %u, warnings: %u, could not be checked: %u, not configured: %u, "
                "good: %u\n",
                n[FINDING_PROBLEM], n[FINDING_WARNING], n[FINDING_UNKNOWN], n[FINDING_UNUSED],

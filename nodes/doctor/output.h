@@ -8,7 +8,8 @@
 #include "nodes/doctor/finding.h"
 
 struct doctor_output {
-    json_t *findings; /* NULL: text */
+    bool is_json;
+    json_t *findings; /* NULL: text, or out of memory */
     unsigned counts[FINDING_STATUSES];
 };
 

@@ -91,7 +91,10 @@ static void add_destinations(struct doctor *d, const struct payments *payments, 
     struct transfer *t = doctor_new_transfer(d);
     stripe_list_destinations(payments, t);
     json_t *list = json_loads(doctor_transfer(d, t).body, 0, NULL);
-    (void)json_array_extend(endpoints, json_object_get(list, "data"));
+    json_t *more = json_object_get(list, "data");
+    if (json_is_array(more) && json_array_extend(endpoints, more) != 0) {
+        doctor_report(d, FINDING_UNKNOWN, "Run it again with more memory.", "out of memory");
+    }
     json_decref(list);
 }
 

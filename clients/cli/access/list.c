@@ -6,6 +6,7 @@
 #include "clients/cli/access/access.h"
 #include "clients/cli/json.h"
 #include "clients/cli/login.h"
+#include "net/json/grow.h"
 #include "proto/scram.h"
 
 struct arguments {
@@ -41,8 +42,8 @@ static json_t *user_json(const Weir__AccessUser *m)
 {
     json_t *mechanisms = json_array();
     for (size_t i = 0; i < m->n_keys; i++) {
-        json_array_append_new(mechanisms,
-                              json_string(scram_name((enum scram_hash)m->keys[i]->hash)));
+        mechanisms = json_with_element(mechanisms,
+                                       json_string(scram_name((enum scram_hash)m->keys[i]->hash)));
     }
     return json_pack("{s:s, s:o, s:o, s:o}", "user", m->name, "mechanisms", mechanisms,
                      "produce_bytes_per_s", rate_json(m->produced_bytes_per_s), "fetch_bytes_per_s",
@@ -54,7 +55,9 @@ static enum cli_exit take_page(const struct arguments *a, const Weir__AccessDesc
 {
     for (size_t i = 0; i < m->n_users; i++) {
         if (concerns(a, m->users[i]->name)) {
-            json_array_append_new(l->users, user_json(m->users[i]));
+            if (json_array_append_new(l->users, user_json(m->users[i])) != 0) {
+                return cli_fail(CLI_FAILED, "out of memory");
+            }
         }
     }
     for (size_t i = 0; i < m->n_rules; i++) {
@@ -117,12 +120,12 @@ static enum cli_exit print_json(const struct listing *l)
     json_t *rules = json_array();
     for (size_t i = 0; i < l->n_rules; i++) {
         const struct access_rule *r = &l->rules[i];
-        json_array_append_new(rules,
-                              json_pack("{s:s, s:s, s:s, s:s, s:s?, s:b, s:s}", "user", r->user,
-                                        "permission", r->deny ? "deny" : "allow", "operation",
-                                        access_operation_name(r->operation), "resource",
-                                        access_resource_name(r->resource), "name", r->name,
-                                        "prefix", r->prefixed, "host", r->host));
+        rules = json_with_element(rules,
+                                  json_pack("{s:s, s:s, s:s, s:s, s:s?, s:b, s:s}", "user", r->user,
+                                            "permission", r->deny ? "deny" : "allow", "operation",
+                                            access_operation_name(r->operation), "resource",
+                                            access_resource_name(r->resource), "name", r->name,
+                                            "prefix", r->prefixed, "host", r->host));
     }
     return cli_print_json(json_pack("{s:O, s:o}", "users", l->users, "rules", rules));
 }

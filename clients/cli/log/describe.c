@@ -4,6 +4,7 @@
 #include "clients/cli/ask.h"
 #include "clients/cli/json.h"
 #include "clients/cli/log/log.h"
+#include "net/json/grow.h"
 
 /* --- describe --- */
 
@@ -44,7 +45,7 @@ static json_t *replica_json(const struct ask_node *n, const Weir__BrokerReplicaS
         "compacting", r->compacting, "failed", r->failed, "damage", r->damage);
 }
 
-static size_t describe_all(const struct ask *ask, const struct log_topic_args *a, json_t *out)
+static size_t describe_all(const struct ask *ask, const struct log_topic_args *a, json_t **out)
 {
     size_t found = 0;
     const Weir__BrokerStatus *any = NULL;
@@ -60,8 +61,8 @@ static size_t describe_all(const struct ask *ask, const struct log_topic_args *a
                 continue;
             }
             found++;
-            if (out != NULL) {
-                json_array_append_new(out, replica_json(n, s->replicas[i]));
+            if (a->cluster.json) {
+                *out = json_with_element(*out, replica_json(n, s->replicas[i]));
             } else {
                 print_replica(n, s->replicas[i]);
             }
@@ -78,14 +79,14 @@ static enum cli_exit run_describe(struct ask *ask, void *args)
     m.all = true;
     ask_all(ask, BROKER_STATUS_REQUEST, &m.base, BROKER_STATUS);
     json_t *out = a->cluster.json ? json_array() : NULL;
-    size_t found = describe_all(ask, a, out);
+    size_t found = describe_all(ask, a, &out);
     for (unsigned k = 0; k < ask->n_nodes; k++) {
         if (ask->nodes[k].status != 0) {
             rv = cli_fail(ask->nodes[k].status == WEIR_EAUTH ? CLI_FAILED : CLI_UNAVAILABLE,
                           "%s: %s", ask->nodes[k].address, ask->nodes[k].text);
         }
     }
-    if (out != NULL && cli_print_json(out) != CLI_OK) {
+    if (a->cluster.json && cli_print_json(out) != CLI_OK) {
         rv = CLI_FAILED;
     }
     if (found == 0 && rv == CLI_OK) {
@@ -110,9 +111,9 @@ static enum cli_exit print_topics(const Weir__BrokerMetadata *m, bool json)
     json_t *out = json ? json_array() : NULL;
     for (size_t i = 0; i < m->n_topics; i++) {
         if (json) {
-            json_array_append_new(out,
-                                  json_pack("{s:s, s:I}", "topic", m->topics[i]->name, "partitions",
-                                            (json_int_t)m->topics[i]->partitions));
+            out = json_with_element(out,
+                                    json_pack("{s:s, s:I}", "topic", m->topics[i]->name,
+                                              "partitions", (json_int_t)m->topics[i]->partitions));
         } else {
             printf("%-24s %u partitions\n", m->topics[i]->name, m->topics[i]->partitions);
         }

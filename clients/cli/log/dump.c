@@ -5,12 +5,14 @@
 #include <string.h>
 
 #include "base/text/strbuf.h"
+#include "clients/cli/json.h"
 #include "clients/cli/log/log.h"
 #include "clients/cli/log/print.h"
 #include "log/control.h"
 #include "log/dump.h"
 #include "log/records/compression.h"
 #include "log/records/entry.h"
+#include "net/json/grow.h"
 
 #define NODE_LOCK "/../../lock" /* from a partition's folder; see nodes/program/data_dir.h */
 
@@ -46,9 +48,8 @@ static const struct cli_option options[] = {
 
 static void print_line(json_t *o)
 {
-    (void)json_dumpf(o, stdout, JSON_COMPACT | JSON_PRESERVE_ORDER);
+    cli_put_json(o, JSON_COMPACT | JSON_PRESERVE_ORDER);
     putchar('\n');
-    json_decref(o);
 }
 
 static void print_records(const struct dump_state *s, const struct dump_entry *e)
@@ -82,28 +83,29 @@ static const char *transaction_part(const struct dump_entry *e, const struct ent
     return is_settled ? "settled" : names[t->kind];
 }
 
-static void describe_batch_json(json_t *o, const struct dump_entry *e,
-                                const struct entry_info *info)
+static json_t *describe_batch_json(json_t *o, const struct dump_entry *e,
+                                   const struct entry_info *info)
 {
     enum batch_codec codec = batch_codec_of(&info->batch);
-    json_object_set_new(o, "records", json_integer(info->batch.record_count));
-    json_object_set_new(o, "time_ms", json_integer(info->append_ms));
+    o = json_with_field(o, "records", json_integer(info->batch.record_count));
+    o = json_with_field(o, "time_ms", json_integer(info->append_ms));
     if (e->frame.more > 0) {
-        json_object_set_new(o, "packed_entries", json_integer(e->frame.more + 1));
+        o = json_with_field(o, "packed_entries", json_integer(e->frame.more + 1));
     }
     if (entry_has_client_times(e->payload, e->frame.len)) {
-        json_object_set_new(o, "producer_time_ms", json_integer(info->batch.max_timestamp_ms));
+        o = json_with_field(o, "producer_time_ms", json_integer(info->batch.max_timestamp_ms));
     }
     if (codec != BATCH_CODEC_NONE) {
-        json_object_set_new(o, "compression", json_string(compression_name(codec)));
+        o = json_with_field(o, "compression", json_string(compression_name(codec)));
     }
     struct entry_transaction t;
     if (entry_transaction_of(e->payload, e->frame.len, &t)) {
-        json_object_set_new(o, "transaction", json_string(transaction_part(e, &t)));
-        json_object_set_new(o, "producer", json_sprintf("%" PRId64, info->batch.producer_id));
-        json_object_set_new(o, "serial", json_sprintf("%" PRIu64, t.serial));
-        json_object_set_new(o, "first_offset", json_integer(t.first));
+        o = json_with_field(o, "transaction", json_string(transaction_part(e, &t)));
+        o = json_with_field(o, "producer", json_sprintf("%" PRId64, info->batch.producer_id));
+        o = json_with_field(o, "serial", json_sprintf("%" PRIu64, t.serial));
+        o = json_with_field(o, "first_offset", json_integer(t.first));
     }
+    return o;
 }
 
 static void describe_batch(const struct dump_entry *e, const struct entry_info *info)
@@ -150,11 +152,11 @@ static void on_entry(void *data, const struct dump_entry *e)
                               (json_int_t)f->base_offset.v, "at", (json_int_t)e->at, "bytes",
                               (int)f->len, "file", e->file, "checksum", crc);
         if (batch) {
-            describe_batch_json(o, e, &info);
+            o = describe_batch_json(o, e, &info);
         }
         if (kind != NULL) {
-            json_object_set_new(o, "control", json_string(kind));
-            json_object_set_new(o, "control_offset", json_integer(control.offset.v));
+            o = json_with_field(o, "control", json_string(kind));
+            o = json_with_field(o, "control_offset", json_integer(control.offset.v));
         }
         print_line(o);
     } else {

@@ -11,6 +11,7 @@
 #include "clients/cli/log/groups.h"
 #include "clients/cli/log/log.h"
 #include "config/config.h"
+#include "net/json/grow.h"
 #include "proto/lag.h"
 
 struct arguments {
@@ -114,12 +115,13 @@ static enum cli_exit describe(struct ask *ask, char *group, uint32_t partition,
 
 /* --- Groups of Kafka's clients: they have a protocol type --- */
 
-static void add_kafka(json_t *group, const char *type, const char *state)
+static json_t *add_kafka(json_t *group, const char *type, const char *state)
 {
     if (type[0] != '\0') {
-        json_object_set_new(group, "kafka",
-                            json_pack("{s:s, s:s}", "protocol_type", type, "state", state));
+        group = json_with_field(group, "kafka",
+                                json_pack("{s:s, s:s}", "protocol_type", type, "state", state));
     }
+    return group;
 }
 
 static void end_line(const char *type, const char *state)
@@ -132,18 +134,18 @@ static void end_line(const char *type, const char *state)
 
 /* --- All --- */
 
-static void print_brief(const Weir__BrokerGroupDescription *d, json_t *out)
+static enum cli_exit print_brief(const Weir__BrokerGroupDescription *d, json_t *out)
 {
     if (out == NULL) {
         printf("%-32s %u members", group_shown(d->group), d->member_count);
         end_line(d->kafka_type, d->kafka_state);
-        return;
+        return CLI_OK;
     }
     json_t *group = json_pack("{s:s, s:I, s:I, s:I}", "group", d->group, "members",
                               (json_int_t)d->member_count, "generation", (json_int_t)d->generation,
                               "committed_ms", (json_int_t)d->committed_ms);
-    add_kafka(group, d->kafka_type, d->kafka_state);
-    json_array_append_new(out, group);
+    group = add_kafka(group, d->kafka_type, d->kafka_state);
+    return json_array_append_new(out, group) == 0 ? CLI_OK : cli_fail(CLI_FAILED, "out of memory");
 }
 
 static enum cli_exit print_all(struct ask *ask, json_t *out)
@@ -160,7 +162,10 @@ static enum cli_exit print_all(struct ask *ask, json_t *out)
             return rv;
         }
         for (size_t i = 0; i < groups->n_groups; i++) {
-            print_brief(groups->groups[i], out);
+            rv = print_brief(groups->groups[i], out);
+            if (rv != CLI_OK) {
+                return rv;
+            }
         }
     }
     return CLI_OK;
@@ -303,7 +308,7 @@ struct cli_text group_offset_text(int64_t offset)
     return t;
 }
 
-static void print_rows(const struct summary *s, const struct group_rows *rows, json_t *out)
+static enum cli_exit print_rows(const struct summary *s, const struct group_rows *rows, json_t *out)
 {
     int64_t total = 0;
     json_t *partitions = json_array();
@@ -311,13 +316,13 @@ static void print_rows(const struct summary *s, const struct group_rows *rows, j
         const struct group_row *p = &rows->at[i];
         int64_t lag = lag_of(p);
         total += lag > 0 ? lag : 0;
-        json_array_append_new(partitions,
-                              json_pack("{s:s, s:I, s:o, s:o, s:o, s:s, s:s, s:s, s:s*}", "topic",
-                                        p->topic, "partition", (json_int_t)p->partition,
-                                        "committed", group_offset_json(p->committed), "end",
-                                        group_offset_json(p->end), "lag", group_offset_json(lag),
-                                        "member", p->member, "client", p->client, "peer", p->peer,
-                                        "instance", p->instance[0] != '\0' ? p->instance : NULL));
+        partitions = json_with_element(
+            partitions,
+            json_pack("{s:s, s:I, s:o, s:o, s:o, s:s, s:s, s:s, s:s*}", "topic", p->topic,
+                      "partition", (json_int_t)p->partition, "committed",
+                      group_offset_json(p->committed), "end", group_offset_json(p->end), "lag",
+                      group_offset_json(lag), "member", p->member, "client", p->client, "peer",
+                      p->peer, "instance", p->instance[0] != '\0' ? p->instance : NULL));
         if (out == NULL) {
             printf("%s-%-6u committed %-12s end %-12s lag %-10s %s %s\n", p->topic, p->partition,
                    group_offset_text(p->committed).text, group_offset_text(p->end).text,
@@ -330,14 +335,15 @@ static void print_rows(const struct summary *s, const struct group_rows *rows, j
                (unsigned long long)s->generation);
         end_line(s->kafka_type, s->kafka_state);
         json_decref(partitions);
-        return;
+        return CLI_OK;
     }
-    json_object_set_new(out, "group", json_string(s->group));
-    json_object_set_new(out, "members", json_integer(s->n_members));
-    json_object_set_new(out, "generation", json_integer((json_int_t)s->generation));
-    add_kafka(out, s->kafka_type, s->kafka_state);
-    json_object_set_new(out, "lag", json_integer(total));
-    json_object_set_new(out, "partitions", partitions);
+    json_t *fields = json_pack("{s:s, s:I, s:I}", "group", s->group, "members",
+                               (json_int_t)s->n_members, "generation", (json_int_t)s->generation);
+    fields = add_kafka(fields, s->kafka_type, s->kafka_state);
+    fields = json_with_field(fields, "lag", json_integer(total));
+    fields = json_with_field(fields, "partitions", partitions);
+    return json_object_update_new(out, fields) == 0 ? CLI_OK
+                                                    : cli_fail(CLI_FAILED, "out of memory");
 }
 
 static enum cli_exit print_one(struct ask *ask, char *group, struct group_rows *rows, json_t *out)
@@ -360,7 +366,7 @@ static enum cli_exit print_one(struct ask *ask, char *group, struct group_rows *
     if (rv == CLI_OK) {
         group_rows_sort(rows);
         find_ends(ask, rows);
-        print_rows(&s, rows, out);
+        rv = print_rows(&s, rows, out);
     }
     return rv;
 }
@@ -371,7 +377,9 @@ static enum cli_exit run_groups(struct ask *ask, void *args)
     struct group_rows rows = {.index = json_object()};
     enum cli_exit rv = CLI_OK;
     json_t *out = !a->cluster.json ? NULL : a->group != NULL ? json_object() : json_array();
-    if (a->n_settings > 0) {
+    if (a->cluster.json && out == NULL) {
+        rv = cli_fail(CLI_FAILED, "out of memory");
+    } else if (a->n_settings > 0) {
         rv = group_set(ask, a->group, a->settings, a->n_settings, &rows, out);
     } else if (a->delete) {
         rv = group_delete(ask, a->group, &rows, out);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "clients/cli/log/groups.h"
+#include "net/json/grow.h"
 
 #define CHANGE_BYTES_MAX (60u << 10)
 #define CHANGE_OVERHEAD  24 /* bytes of a packed change beside its topic */
@@ -185,13 +186,14 @@ static enum cli_exit commit(struct ask *ask, char *group, struct group_rows *row
 
 /* --- Output --- */
 
-static void tell(const char *group, struct group_rows *rows, json_t *out)
+static enum cli_exit tell(const char *group, struct group_rows *rows, json_t *out)
 {
     json_t *partitions = json_array();
     group_rows_sort(rows);
     for (size_t i = 0; i < rows->n; i++) {
         const struct group_row *change = &rows->at[i];
-        json_array_append_new(partitions, json_pack("{s:s, s:I, s:o, s:o}", "topic", change->topic,
+        partitions =
+            json_with_element(partitions, json_pack("{s:s, s:I, s:o, s:o}", "topic", change->topic,
                                                     "partition", (json_int_t)change->partition,
                                                     "before", group_offset_json(change->committed),
                                                     "after", group_offset_json(change->wanted)));
@@ -201,11 +203,13 @@ static void tell(const char *group, struct group_rows *rows, json_t *out)
                    group_offset_text(change->wanted).text);
         }
     }
-    if (out != NULL) {
-        json_object_set_new(out, "group", json_string(group));
-        json_object_set(out, "partitions", partitions);
+    if (out == NULL) {
+        json_decref(partitions);
+        return CLI_OK;
     }
-    json_decref(partitions);
+    json_t *fields = json_pack("{s:s, s:o}", "group", group, "partitions", partitions);
+    return json_object_update_new(out, fields) == 0 ? CLI_OK
+                                                    : cli_fail(CLI_FAILED, "out of memory");
 }
 
 /* --- The commands --- */
@@ -240,18 +244,12 @@ enum cli_exit group_set(struct ask *ask, char *group, const struct group_setting
     }
     rv = rv == CLI_OK ? ask_committed(ask, group, rows, false) : rv;
     rv = rv == CLI_OK ? commit(ask, group, rows, false) : rv;
-    if (rv == CLI_OK) {
-        tell(group, rows, out);
-    }
-    return rv;
+    return rv == CLI_OK ? tell(group, rows, out) : rv;
 }
 
 enum cli_exit group_delete(struct ask *ask, char *group, struct group_rows *rows, json_t *out)
 {
     enum cli_exit rv = ask_committed(ask, group, rows, true);
     rv = rv == CLI_OK ? commit(ask, group, rows, true) : rv;
-    if (rv == CLI_OK) {
-        tell(group, rows, out);
-    }
-    return rv;
+    return rv == CLI_OK ? tell(group, rows, out) : rv;
 }

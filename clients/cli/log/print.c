@@ -8,6 +8,7 @@
 #include "clients/cli/json.h"
 #include "clients/cli/terminal/filter.h"
 #include "config/config.h"
+#include "net/json/grow.h"
 #include "proto/print.h"
 
 #define RECORD_TEXT_MAX (8u << 20)
@@ -28,19 +29,20 @@ enum log_format log_format_of(const char *name)
 }
 
 /* Text if it is UTF-8, else hex under another name: every record has an exact line. */
-static void put_bytes(json_t *o, const char *name, const char *hex_name, const uint8_t *data,
-                      int32_t len)
+static json_t *put_bytes(json_t *o, const char *name, const char *hex_name, const uint8_t *data,
+                         int32_t len)
 {
     if (data == NULL) {
-        json_object_set_new(o, name, json_null());
-        return;
+        o = json_with_field(o, name, json_null());
+        return o;
     }
     json_t *s = json_stringn((const char *)data, (size_t)len);
     if (s != NULL) {
-        json_object_set_new(o, name, s);
-        return;
+        o = json_with_field(o, name, s);
+        return o;
     }
-    json_object_set_new(o, hex_name, cli_json_hex(data, (size_t)len));
+    o = json_with_field(o, hex_name, cli_json_hex(data, (size_t)len));
+    return o;
 }
 
 /* One at a time: a record may have millions. */
@@ -50,11 +52,10 @@ static void print_headers(struct batch_headers headers)
     (void)fputs(",\"headers\":[", stdout);
     while (batch_headers_next(&headers, &h)) {
         json_t *o = json_object();
-        put_bytes(o, "key", "key_hex", h.key, h.key_len);
-        put_bytes(o, "value", "value_hex", h.value, h.value_len);
-        (void)json_dumpf(o, stdout, JSON_COMPACT | JSON_PRESERVE_ORDER);
+        o = put_bytes(o, "key", "key_hex", h.key, h.key_len);
+        o = put_bytes(o, "value", "value_hex", h.value, h.value_len);
+        cli_put_json(o, JSON_COMPACT | JSON_PRESERVE_ORDER);
         putchar(headers.count > 0 ? ',' : ']');
-        json_decref(o);
     }
 }
 
@@ -62,18 +63,17 @@ static void print_json(uint32_t partition, const struct batch_record *r,
                        struct batch_headers headers)
 {
     json_t *o = json_object();
-    json_object_set_new(o, "partition", json_integer(partition));
-    json_object_set_new(o, "offset", json_integer(r->offset.v));
-    json_object_set_new(o, "time_ms", json_integer(r->timestamp_ms));
-    put_bytes(o, "key", "key_hex", r->key, r->key_len);
-    put_bytes(o, "value", "value_hex", r->value, r->value_len);
+    o = json_with_field(o, "partition", json_integer(partition));
+    o = json_with_field(o, "offset", json_integer(r->offset.v));
+    o = json_with_field(o, "time_ms", json_integer(r->timestamp_ms));
+    o = put_bytes(o, "key", "key_hex", r->key, r->key_len);
+    o = put_bytes(o, "value", "value_hex", r->value, r->value_len);
     putchar('{');
-    (void)json_dumpf(o, stdout, JSON_COMPACT | JSON_PRESERVE_ORDER | JSON_EMBED);
+    cli_put_json(o, JSON_COMPACT | JSON_PRESERVE_ORDER | JSON_EMBED);
     if (headers.count > 0) {
         print_headers(headers);
     }
     (void)fputs("}\n", stdout);
-    json_decref(o);
 }
 
 /* Shows a record that can't be decoded (foreign bytes in our topic) in hex. */

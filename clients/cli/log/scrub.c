@@ -5,6 +5,7 @@
 #include "clients/cli/ask.h"
 #include "clients/cli/json.h"
 #include "clients/cli/log/log.h"
+#include "net/json/grow.h"
 
 #define POLL_MS 100
 /* Time allowed for repairs after the last node has read its logs. */
@@ -64,7 +65,7 @@ static enum cli_exit report(const struct scrub *s, bool all)
         const struct ask_node *n = &s->ask->nodes[k];
         const Weir__BrokerScrub *r = &s->last[k];
         if (s->args->cluster.json) {
-            json_array_append_new(
+            out = json_with_element(
                 out,
                 json_pack("{s:s, s:b, s:I, s:I, s:I, s:I}", "node",
                           n->name[0] != '\0' ? n->name : n->address, "checked", s->rounds[k] != 0,

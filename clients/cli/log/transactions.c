@@ -5,6 +5,7 @@
 #include "clients/cli/json.h"
 #include "clients/cli/log/groups.h"
 #include "clients/cli/log/log.h"
+#include "net/json/grow.h"
 
 #define CLI_ARGS struct log_topic_args
 
@@ -39,9 +40,9 @@ static json_t *json_of(const Weir__BrokerTransaction *t)
     for (size_t i = 0; i < t->n_topics; i++) {
         const Weir__BrokerGroupTopic *topic = t->topics[i];
         for (size_t k = 0; k < topic->n_partitions; k++) {
-            json_array_append_new(partitions,
-                                  json_pack("{s:s, s:I}", "topic", topic->topic, "partition",
-                                            (json_int_t)topic->partitions[k]));
+            partitions = json_with_element(partitions, json_pack("{s:s, s:I}", "topic",
+                                                                 topic->topic, "partition",
+                                                                 (json_int_t)topic->partitions[k]));
         }
     }
     (void)snprintf(producer, sizeof(producer), "%" PRId64, t->transaction->id);

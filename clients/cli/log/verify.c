@@ -18,6 +18,7 @@
 #include "clients/cli/json.h"
 #include "clients/cli/log/log.h"
 #include "clients/cli/replicas.h"
+#include "net/json/grow.h"
 
 #define RANGE_BYTES (1u << 20)
 #define PATIENCE_MS 60000
@@ -304,7 +305,8 @@ static void report(struct verify *v, const char *topic, uint32_t partition,
                    const struct replica *replicas, uint64_t last)
 {
     bool good = true, different = false;
-    json_t *list = v->out != NULL ? json_array() : NULL;
+    const bool is_json = v->ask->cluster->json;
+    json_t *list = is_json ? json_array() : NULL;
     for (unsigned k = 0; k < v->ask->n_nodes; k++) {
         const struct replica *r = &replicas[k];
         const struct ask_node *n = &v->ask->nodes[k];
@@ -313,22 +315,22 @@ static void report(struct verify *v, const char *topic, uint32_t partition,
         }
         good &= r->verdict == VERDICT_EQUAL;
         different |= r->verdict != VERDICT_EQUAL && r->verdict != VERDICT_DOWN;
-        if (list != NULL) {
-            json_array_append_new(list, json_pack("{s:s, s:s, s:s, s:I, s:s}", "node", n->name,
-                                                  "broker", n->address, "result",
-                                                  verdict_names[r->verdict], "checked_index",
-                                                  (json_int_t)r->checked, "detail", r->text));
+        if (is_json) {
+            list = json_with_element(list, json_pack("{s:s, s:s, s:s, s:I, s:s}", "node", n->name,
+                                                     "broker", n->address, "result",
+                                                     verdict_names[r->verdict], "checked_index",
+                                                     (json_int_t)r->checked, "detail", r->text));
         }
     }
     v->n_partitions++;
     v->n_bad += !good;
     v->n_different += different;
     v->n_entries += last;
-    if (list != NULL) {
-        json_array_append_new(v->out,
-                              json_pack("{s:s, s:I, s:b, s:I, s:o}", "topic", topic, "partition",
-                                        (json_int_t)partition, "equal", good, "committed_index",
-                                        (json_int_t)last, "replicas", list));
+    if (is_json) {
+        v->out = json_with_element(v->out, json_pack("{s:s, s:I, s:b, s:I, s:o}", "topic", topic,
+                                                     "partition", (json_int_t)partition, "equal",
+                                                     good, "committed_index", (json_int_t)last,
+                                                     "replicas", list));
         return;
     }
     printf("%s-%u: %s, %llu entries\n", topic, partition,
@@ -389,7 +391,7 @@ static enum cli_exit verify_all(struct verify *v)
     if (v->n_partitions == 0) {
         return cli_fail(CLI_FAILED, "no topic '%s'", v->args->topic != NULL ? v->args->topic : "");
     }
-    if (v->out != NULL) {
+    if (v->ask->cluster->json) {
         enum cli_exit rv = cli_print_json(
             json_pack("{s:b, s:I, s:I, s:O}", "equal", v->n_bad == 0, "partitions",
                       (json_int_t)v->n_partitions, "bad", (json_int_t)v->n_bad, "details", v->out));

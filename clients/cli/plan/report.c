@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "clients/cli/plan/amount.h"
+#include "net/json/grow.h"
 
 #define LINE_MAX_BYTES 96
 #define LINES_MAX      8
@@ -226,7 +227,7 @@ static json_t *configuration_json(struct configuration c)
 {
     json_t *lines = json_array();
     for (size_t i = 0; i < c.n; i++) {
-        (void)json_array_append_new(lines, json_string(c.lines[i]));
+        lines = json_with_element(lines, json_string(c.lines[i]));
     }
     return lines;
 }
@@ -236,7 +237,7 @@ static json_t *machines_json(const struct site_plan *p)
     json_t *all = json_array();
     for (size_t i = 0; i < p->n_groups; i++) {
         const struct plan_group *g = &p->groups[i];
-        (void)json_array_append_new(
+        all = json_with_element(
             all, json_pack("{s:s, s:I, s:I, s:f, s:f, s:f, s:I, s:o}", "kind", kind_names[g->kind],
                            "count", whole(g->count), "cores", whole(g->cores), "memory_bytes",
                            g->memory_bytes, "bits_per_s", g->bits, "disk_bytes", g->disk_bytes,
@@ -251,8 +252,8 @@ static json_t *limits_json(const struct plan_limits *limits)
     json_t *use = json_object();
     json_t *costs = json_object();
     for (size_t i = 0; i < LIMIT_COUNT; i++) {
-        (void)json_object_set_new(use, plan_limit_table[i].name, json_real(limits->use[i]));
-        (void)json_object_set_new(costs, plan_limit_table[i].name, json_string(costs_of_limit(i)));
+        use = json_with_field(use, plan_limit_table[i].name, json_real(limits->use[i]));
+        costs = json_with_field(costs, plan_limit_table[i].name, json_string(costs_of_limit(i)));
     }
     return json_pack("{s:s, s:f, s:o, s:o}", "first", plan_limit_table[limits->first].name,
                      "growth", limits->growth, "use", use, "costs", costs);
@@ -327,10 +328,9 @@ json_t *plan_costs_json(const struct plan_costs *costs)
     json_t *all = json_array();
     for (size_t i = 0; i < COST_COUNT; i++) {
         const struct plan_cost_row *row = &plan_cost_table[i];
-        (void)json_array_append_new(all,
-                                    json_pack("{s:s, s:f, s:s, s:s, s:s}", "name", row->name,
-                                              "value", costs->of[i], "unit", row->unit, "origin",
-                                              origin_of(costs, i).text, "meaning", row->meaning));
+        all = json_with_element(all, json_pack("{s:s, s:f, s:s, s:s, s:s}", "name", row->name,
+                                               "value", costs->of[i], "unit", row->unit, "origin",
+                                               origin_of(costs, i).text, "meaning", row->meaning));
     }
     return json_pack("{s:o}", "costs", all);
 }

@@ -159,6 +159,9 @@ static enum cli_exit compare(struct ask *ask, const struct arguments *a, struct 
         return rv;
     }
     differences_find(c);
+    if (c->findings == NULL) {
+        return cli_fail(CLI_FAILED, "out of memory");
+    }
     rv = print_comparison(a, c);
     if (c->n_unknown > 0) {
         return cli_fail(CLI_FAILED, "the comparison is incomplete");

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "clients/cli/admin.h"
+#include "net/json/grow.h"
 
 #define POLICY               "cleanup.policy"
 #define PARTITIONS           "partitions"
@@ -97,7 +98,8 @@ static json_t *report(struct comparison *c, enum kind kind, const char *topic, j
         json_pack("{s:s, s:s, s:o}", "kind", kinds[kind], "topic", topic, "text", text);
     c->n_different += kind == DIFFERS;
     c->n_unknown += kind == UNKNOWN;
-    return json_array_append_new(c->findings, finding) == 0 ? finding : NULL;
+    c->findings = json_with_element(c->findings, finding);
+    return c->findings != NULL ? finding : NULL;
 }
 
 static void report_values(struct comparison *c, const char *topic, const char *setting,
@@ -107,9 +109,8 @@ static void report_values(struct comparison *c, const char *topic, const char *s
                                 is_default ? " (its default)" : "", weir);
     json_t *finding =
         report(c, word_list_matches(c->ignored, setting) ? NOTE : DIFFERS, topic, text);
-    json_object_set_new(finding, "setting", json_string(setting));
-    json_object_set_new(finding, "kafka", json_string(kafka));
-    json_object_set_new(finding, "weir", json_string(weir));
+    json_t *values = json_pack("{s:s, s:s, s:s}", "setting", setting, "kafka", kafka, "weir", weir);
+    c->findings = json_unless_failed(c->findings, json_object_update_new(finding, values));
 }
 
 static void compare_setting(struct comparison *c, const char *topic, const struct rule *rule)

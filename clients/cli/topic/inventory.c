@@ -41,17 +41,20 @@ static json_t *add_topic(json_t *topics, const char *name)
     return json_object_set_new(topics, name, topic) == 0 ? topic : NULL;
 }
 
-static void add_number(json_t *topic, const char *field, json_int_t number)
+static bool add_number(json_t *topic, const char *field, json_int_t number)
 {
-    json_object_set_new(topic, field, json_integer(number));
+    return json_object_set_new(topic, field, json_integer(number)) == 0;
 }
 
-static void add_setting(json_t *topic, const char *name, const char *value, bool is_explicit)
+/* Kafka hides the value of a secret setting. False: out of memory. */
+static bool add_setting(json_t *topic, const char *name, const char *value, bool is_explicit)
 {
-    json_object_set_new(json_object_get(topic, "settings"), name, json_string(value));
-    if (is_explicit) {
-        json_object_set_new(json_object_get(topic, "explicit"), name, json_true());
+    if (value != NULL &&
+        json_object_set_new(json_object_get(topic, "settings"), name, json_string(value)) != 0) {
+        return false;
     }
+    return !is_explicit ||
+           json_object_set_new(json_object_get(topic, "explicit"), name, json_true()) == 0;
 }
 
 /* --- Weir --- */
@@ -76,15 +79,15 @@ static enum cli_exit add_weir_topic(struct ask *ask, const struct topic_filter *
     if (topic == NULL) {
         return cli_fail(CLI_FAILED, "out of memory");
     }
-    add_number(topic, "partitions", (json_int_t)t->n_partitions);
-    for (size_t i = 0; i < t->n_settings; i++) {
-        add_setting(topic, t->settings[i]->name, t->settings[i]->value,
-                    !t->settings[i]->inherited && t->number != 0);
+    bool is_whole = add_number(topic, "partitions", (json_int_t)t->n_partitions);
+    for (size_t i = 0; is_whole && i < t->n_settings; i++) {
+        is_whole = add_setting(topic, t->settings[i]->name, t->settings[i]->value,
+                               !t->settings[i]->inherited && t->number != 0);
     }
-    for (size_t i = 0; i < t->n_defaults; i++) {
-        add_setting(topic, t->defaults[i]->name, t->defaults[i]->value, false);
+    for (size_t i = 0; is_whole && i < t->n_defaults; i++) {
+        is_whole = add_setting(topic, t->defaults[i]->name, t->defaults[i]->value, false);
     }
-    return CLI_OK;
+    return is_whole ? CLI_OK : cli_fail(CLI_FAILED, "out of memory");
 }
 
 enum cli_exit inventory_of_weir(struct ask *ask, const struct topic_filter *filter, json_t *topics)
@@ -122,23 +125,24 @@ static int list_kafka(struct kafka_remote *remote, const struct topic_filter *fi
         if (topic == NULL) {
             return error_set(err, WEIR_EPROTO, "the broker lists a topic without a valid name");
         }
-        add_number(topic, "partitions", (json_int_t)t->n_partitions);
-        if (t->error_code != KAFKA_NONE) {
-            add_number(topic, "error", t->error_code);
+        if (!add_number(topic, "partitions", (json_int_t)t->n_partitions) ||
+            (t->error_code != KAFKA_NONE && !add_number(topic, "error", t->error_code))) {
+            return error_set(err, WEIR_ENOMEM, "out of memory");
         }
     }
     return 0;
 }
 
-static void take_result(json_t *topic, const struct kafka_describe_configs_response_result *result)
+static bool take_result(json_t *topic, const struct kafka_describe_configs_response_result *result)
 {
-    if (result->error_code != KAFKA_NONE) {
-        add_number(topic, "error", result->error_code);
-    }
-    for (size_t i = 0; i < result->n_configs; i++) {
+    bool is_whole =
+        result->error_code == KAFKA_NONE || add_number(topic, "error", result->error_code);
+    for (size_t i = 0; is_whole && i < result->n_configs; i++) {
         const struct kafka_describe_configs_response_config *config = &result->configs[i];
-        add_setting(topic, config->name, config->value, config->config_source != SOURCE_DEFAULT);
+        is_whole = add_setting(topic, config->name, config->value,
+                               config->config_source != SOURCE_DEFAULT);
     }
+    return is_whole;
 }
 
 static int describe_kafka(struct kafka_remote *remote, json_t *topics, struct error *err)
@@ -157,8 +161,10 @@ static int describe_kafka(struct kafka_remote *remote, json_t *topics, struct er
             return err->code;
         }
         for (size_t i = 0; i < response->n_results; i++) {
-            take_result(json_object_get(topics, response->results[i].resource_name),
-                        &response->results[i]);
+            json_t *topic = json_object_get(topics, response->results[i].resource_name);
+            if (topic != NULL && !take_result(topic, &response->results[i])) {
+                return error_set(err, WEIR_ENOMEM, "out of memory");
+            }
         }
     }
     return 0;

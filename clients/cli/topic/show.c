@@ -2,6 +2,7 @@
 
 #include "clients/cli/login.h"
 #include "clients/cli/topic/topic.h"
+#include "net/json/grow.h"
 
 #define NAME_SIZE 256
 
@@ -61,7 +62,9 @@ enum cli_exit topic_list_all(struct ask *ask, json_t *out)
         for (size_t i = 0; i < page->n_topics; i++) {
             const Weir__TopicDescription *t = page->topics[i];
             if (out != NULL) {
-                json_array_append_new(out, topic_json(t));
+                if (json_array_append_new(out, topic_json(t)) != 0) {
+                    return cli_fail(CLI_FAILED, "out of memory");
+                }
                 continue;
             }
             printf("%-32s %10zu  %-*s", t->name, t->n_partitions, t->n_settings > 0 ? 14 : 0,
@@ -121,7 +124,7 @@ static json_t *partition_json(struct ask *ask, const Weir__TopicPartition *p, si
     char name[CONFIG_NAME_MAX];
     json_t *replicas = json_array();
     for (size_t i = 0; i < p->n_replicas; i++) {
-        json_array_append_new(replicas, json_string(node_name(ask, p->replicas[i], name)));
+        replicas = json_with_element(replicas, json_string(node_name(ask, p->replicas[i], name)));
     }
     return json_pack("{s:I, s:s?, s:o}", "partition", (json_int_t)number, "leader",
                      p->leader_id == 0 ? NULL : node_name(ask, p->leader_id, name), "replicas",
@@ -132,10 +135,10 @@ static json_t *description_json(struct ask *ask, const Weir__TopicDescription *t
 {
     json_t *out = topic_json(t), *placements = json_array();
     for (size_t i = 0; i < t->n_partitions; i++) {
-        json_array_append_new(placements, partition_json(ask, t->partitions[i], i));
+        placements = json_with_element(placements, partition_json(ask, t->partitions[i], i));
     }
-    json_object_set_new(out, "defaults", topic_settings_json(t->defaults, t->n_defaults));
-    json_object_set_new(out, "placements", placements);
+    out = json_with_field(out, "defaults", topic_settings_json(t->defaults, t->n_defaults));
+    out = json_with_field(out, "placements", placements);
     return out;
 }
 

@@ -1,6 +1,7 @@
 #include "clients/cli/topic/topic.h"
 
 #include "clients/cli/json.h"
+#include "net/json/grow.h"
 
 #define ID_SIZE 16
 
@@ -20,7 +21,7 @@ json_t *topic_settings_json(Weir__TopicSetting *const *settings, size_t n)
 {
     json_t *object = json_object();
     for (size_t i = 0; i < n; i++) {
-        json_object_set_new(object, settings[i]->name, json_string(settings[i]->value));
+        object = json_with_field(object, settings[i]->name, json_string(settings[i]->value));
     }
     return object;
 }

@@ -6,6 +6,7 @@
 #include "clients/cli/json.h"
 #include "clients/cli/replicas.h"
 #include "config/table.h"
+#include "net/json/grow.h"
 #include "nodes/commands/cluster/cluster.h"
 #include "nodes/commands/cluster/homes.h"
 #include "nodes/commands/cluster/problems.h"
@@ -192,7 +193,7 @@ static json_t *node_json(const struct replicas *r, unsigned k)
     json_t *names = json_array();
     for (size_t i = 0; i < role_names_len; i++) {
         if ((s->roles & role_names[i].bit) != 0) {
-            json_array_append_new(names, json_string(role_names[i].name));
+            names = json_with_element(names, json_string(role_names[i].name));
         }
     }
     json_t *node = json_pack(
@@ -203,7 +204,7 @@ static json_t *node_json(const struct replicas *r, unsigned k)
         (json_int_t)s->fetched_bytes, "connections", (json_int_t)s->connections, "clock_skew_ms",
         s->clock_known ? json_integer(s->clock_skew_ms) : json_null());
     if (trouble != NULL) {
-        json_object_set_new(node, "error", json_string(trouble));
+        node = json_with_field(node, "error", json_string(trouble));
     }
     return node;
 }
@@ -216,7 +217,7 @@ static json_t *partition_json(const struct replicas *r, size_t i)
     for (unsigned k = 0; k < r->ask->n_nodes; k++) {
         const Weir__BrokerReplicaStatus *s = replica_of(r, k, i);
         if (s != NULL) {
-            json_array_append_new(
+            replicas = json_with_element(
                 replicas,
                 json_pack("{s:s, s:b, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:s}", "node",
                           r->ask->nodes[k].name, "leading", s->leading, "term", (json_int_t)s->term,
@@ -240,22 +241,29 @@ static enum cli_exit print_json(const struct replicas *r, json_t *restore,
 {
     json_t *nodes = json_array(), *partitions = json_array();
     for (unsigned k = 0; k < r->ask->n_nodes; k++) {
-        json_array_append_new(nodes, node_json(r, k));
+        nodes = json_with_element(nodes, node_json(r, k));
     }
     const struct ask_strangers *strangers = &r->ask->strangers;
     for (unsigned k = 0; k < strangers->n; k++) {
-        json_array_append_new(
+        nodes = json_with_element(
             nodes, json_pack("{s:s, s:s, s:b, s:s}", "name", strangers->at[k].name, "broker",
                              strangers->at[k].address, "up", 0, "error", STRANGER));
     }
     for (size_t i = 0; i < r->n_partitions; i++) {
-        json_array_append_new(partitions, partition_json(r, i));
+        partitions = json_with_element(partitions, partition_json(r, i));
     }
+    json_t *json =
+        json_pack("{s:o, s:o, s:O*}", "nodes", nodes, "partitions", partitions, "restore", restore);
+    json_t *table = cluster_homes_json(homes);
+    if (!json_is_null(table)) {
+        json = json_with_field(json, "homes", table);
+    }
+    json = json_with_field(json, "problems", json_incref(problems));
     const struct upgrade upgrade = cluster_homes_upgrade(homes);
-    return cli_print_json(json_pack("{s:o, s:o, s:O*, s:o*, s:O, s:o*}", "nodes", nodes,
-                                    "partitions", partitions, "restore", restore, "homes",
-                                    cluster_homes_json(homes), "problems", problems, "upgrade",
-                                    upgrade_json(&upgrade)));
+    if (upgrade.phase != UPGRADE_UNKNOWN) {
+        json = json_with_field(json, "upgrade", upgrade_json(&upgrade));
+    }
+    return cli_print_json(json);
 }
 
 static bool all_nodes_work(const struct replicas *r)
@@ -318,6 +326,7 @@ static int run_status(const struct cli_call *call)
         (void)restore_state_ask(cluster, &restore); /* the nodes' own lines show what is wrong */
         (void)cluster_homes_ask(&a, &homes);        /* without a controller, `meta` shows that */
         problems = cluster_problems_ask(&a);
+        status = problems != NULL ? 0 : WEIR_ENOMEM;
     }
     if (status != 0) {
         rv = status == WEIR_ENOMEM ? cli_fail(CLI_FAILED, "out of memory")

@@ -34,7 +34,7 @@ bool cluster_homes_keeps_media(const struct cluster_homes *homes, uint32_t id);
 /* homes_show.c */
 /* The members whose version is too old, also in a cluster that is not divided. */
 size_t cluster_homes_count_too_old(const struct cluster_homes *homes);
-/* Both for `weir cluster status`. NULL: the controller has sent no table. */
+/* Both for `weir cluster status`. JSON's null: the controller has sent no table. */
 json_t *cluster_homes_json(const struct cluster_homes *homes);
 void cluster_homes_print(const struct cluster_homes *homes);
 /* Every front node is up, and every partition has a home that serves and space for video. */

@@ -3,6 +3,7 @@
 
 #include "clients/cli/json.h"
 #include "clients/log/weir_log.h"
+#include "net/json/grow.h"
 #include "nodes/commands/cluster/homes.h"
 
 #define LINES_MAX 32 /* of nodes or of partitions, in a summary */
@@ -77,7 +78,7 @@ static json_t *names_json(const struct home_table *table, const struct home_part
     json_t *names = json_array();
     for (unsigned i = 0; i < p->n_places; i++) {
         if (p->places[i].state == state) {
-            json_array_append_new(names, json_string(name_of(table, p->places[i].id)));
+            names = json_with_element(names, json_string(name_of(table, p->places[i].id)));
         }
     }
     return names;
@@ -109,25 +110,26 @@ json_t *cluster_homes_json(const struct cluster_homes *homes)
 {
     const struct home_table *table = homes->table;
     if (home_table_size(table) == 0) {
-        return NULL;
+        return json_null();
     }
     json_t *nodes = json_array();
     json_t *partitions = json_array();
     for (uint32_t slot = 0; slot < table->n_slots; slot++) {
         if (front_at(table, slot) != NULL) {
-            json_array_append_new(nodes, front_json(homes, table->fronts[slot]));
+            nodes = json_with_element(nodes, front_json(homes, table->fronts[slot]));
         }
     }
     for (uint32_t i = 0; i < table->n_partitions; i++) {
-        json_array_append_new(partitions, partition_json(table, i));
+        partitions = json_with_element(partitions, partition_json(table, i));
     }
     json_t *too_old = json_array();
     for (size_t i = 0; i < homes->reply->n_too_old; i++) {
-        json_array_append_new(too_old, json_string(homes->reply->too_old[i]));
+        too_old = json_with_element(too_old, json_string(homes->reply->too_old[i]));
     }
     json_t *without_space = json_array();
     for (size_t i = 0; i < homes->reply->n_without_space; i++) {
-        json_array_append_new(without_space, json_integer(homes->reply->without_space[i]));
+        without_space =
+            json_with_element(without_space, json_integer(homes->reply->without_space[i]));
     }
     return json_pack("{s:b, s:b, s:o, s:o, s:o, s:o, s:o}", "divided", true, "settled",
                      homes->reply->is_settled, "too_old", too_old, "nodes", nodes, "partitions",

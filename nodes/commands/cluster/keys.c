@@ -5,6 +5,7 @@
 #include "clients/blocking/wait.h"
 #include "clients/cli/admin.h"
 #include "clients/cli/json.h"
+#include "net/json/grow.h"
 #include "nodes/commands/cluster/cluster.h"
 #include "nodes/commands/cluster/roster.h"
 
@@ -37,7 +38,7 @@ static json_t *ask_nodes(const struct cli_cluster *cluster, const struct roster 
             report = json_pack("{s:s, s:s}", "name", ADDRESS_TEXT(at->host, at->port), "state",
                                status == 401 ? "refused" : "down");
         }
-        json_array_append_new(nodes, report);
+        nodes = json_with_element(nodes, report);
     }
     return nodes;
 }

@@ -10,13 +10,14 @@
 #define QUESTION_BYTES_MAX 64
 #define LINKS_SHOWN_MAX    20
 
-static int take_reply(void *by_node, const struct frame *reply)
+static int take_reply(void *data, const struct frame *reply)
 {
-    problems_json_merge(by_node, reply);
+    json_t **by_node = data;
+    *by_node = problems_json_merge(*by_node, reply);
     return 0;
 }
 
-static void ask_brokers(struct ask *a, json_t *by_node)
+static void ask_brokers(struct ask *a, json_t **by_node)
 {
     const Weir__ClusterDescribe head = WEIR__CLUSTER_DESCRIBE__INIT;
     struct bytes body;
@@ -43,7 +44,7 @@ static void ask_brokers(struct ask *a, json_t *by_node)
 json_t *cluster_problems_ask(struct ask *a)
 {
     json_t *by_node = json_object();
-    ask_brokers(a, by_node);
+    ask_brokers(a, &by_node);
     json_t *all = problems_json_rows(by_node);
     json_decref(by_node);
     return all;

@@ -55,7 +55,11 @@ static const struct cli_option forget_options[] = {
 static bool print_uses(const struct domain_nodes *nodes, const char *host)
 {
     json_t *uses = json_array();
-    domain_list_uses(nodes, host, uses);
+    uses = domain_list_uses(nodes, host, uses);
+    if (uses == NULL) {
+        (void)cli_fail(CLI_FAILED, "out of memory");
+        return true; /* it may be in use */
+    }
     size_t n = json_array_size(uses);
     for (size_t i = 0; i < n; i++) {
         (void)fprintf(stderr, "%s\n", json_string_value(json_array_get(uses, i)));

@@ -6,6 +6,7 @@
 #include "clients/blocking/wait.h"
 #include "clients/cli/admin.h"
 #include "config/move/json.h"
+#include "net/json/grow.h"
 
 #define PAUSE_MS          200
 #define ROUNDS_PER_SUBMIT 10
@@ -99,7 +100,10 @@ enum cli_exit domain_nodes_open(struct domain_nodes *nodes, struct cli_cluster *
     }
     nodes->states = json_array();
     for (size_t i = 0; i < nodes->roster.n; i++) {
-        (void)json_array_append_new(nodes->states, json_null());
+        nodes->states = json_with_element(nodes->states, json_null());
+    }
+    if (nodes->states == NULL) {
+        return cli_fail(CLI_FAILED, "out of memory");
     }
     for (uint64_t end_ns = deadline_ns(nodes); blocking_now_ns() < end_ns;) {
         rv = fetch_first_states(nodes);

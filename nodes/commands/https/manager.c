@@ -12,6 +12,7 @@
 #include "clients/cli/admin.h"
 #include "clients/cli/json.h"
 #include "config/site_move.h"
+#include "net/json/grow.h"
 #include "nodes/commands/https/command.h"
 #include "nodes/commands/https/folder.h"
 #include "nodes/commands/https/nodes.h"
@@ -214,7 +215,7 @@ static enum cli_exit install(struct manager *m)
 
 /* --- The outcome --- */
 
-static void list_missing(struct manager *m, const struct acme_names *names, json_t *missing)
+static json_t *list_missing(struct manager *m, const struct acme_names *names, json_t *missing)
 {
     for (unsigned i = 0; i < names->n; i++) {
         const struct plan_name *entry = https_plan_find(&m->plan, names->at[i]);
@@ -223,10 +224,11 @@ static void list_missing(struct manager *m, const struct acme_names *names, json
             reason = entry->reason;
         }
         if (!acme_names_have(&m->present.certificate.names, names->at[i])) {
-            (void)json_array_append_new(
+            missing = json_with_element(
                 missing, json_pack("{s:s, s:s}", "name", names->at[i], "reason", reason));
         }
     }
+    return missing;
 }
 
 /* True: the command was to certify one of them. */
@@ -278,7 +280,7 @@ static enum cli_exit print_outcome(const struct manager *m, json_t *missing)
     if (m->job->cluster.json) {
         json_t *list = json_array();
         for (unsigned i = 0; i < names->n; i++) {
-            (void)json_array_append_new(list, json_string(names->at[i]));
+            list = json_with_element(list, json_string(names->at[i]));
         }
         return cli_print_json(json_pack("{s:o, s:O, s:b, s:I, s:i, s:i}", "names", list, "failed",
                                         missing, "is_new", m->has_ordered, "expires_ms",
@@ -297,8 +299,11 @@ static enum cli_exit print_outcome(const struct manager *m, json_t *missing)
 static enum cli_exit report(struct manager *m)
 {
     json_t *missing = json_array();
-    list_missing(m, &m->wanted.all, missing);
-    list_missing(m, &m->wanted.surplus, missing);
+    missing = list_missing(m, &m->wanted.all, missing);
+    missing = list_missing(m, &m->wanted.surplus, missing);
+    if (missing == NULL) {
+        return cli_fail(CLI_FAILED, "out of memory");
+    }
     tell_retired(m);
     tell_removed(m);
     bool lacks_name = warn_of_missing(m, missing);

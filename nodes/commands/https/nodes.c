@@ -7,6 +7,7 @@
 #include "clients/blocking/wait.h"
 #include "clients/cli/admin.h"
 #include "net/acme/session.h"
+#include "net/json/grow.h"
 #include "nodes/commands/https/command.h"
 #include "nodes/commands/https/report.h"
 
@@ -176,17 +177,17 @@ json_t *https_nodes_reports(const struct https_nodes *nodes, const struct config
         has_any = has_any || report != NULL;
         if (own != NULL && strcmp(admin_text(report, "node"), own->node_name) == 0) {
             has_own = true;
-            (void)json_array_insert_new(reports, 0, report);
+            reports = json_unless_failed(reports, json_array_insert_new(reports, 0, report));
         } else if (report != NULL) {
-            (void)json_array_append_new(reports, report);
+            reports = json_with_element(reports, report);
         } else {
-            (void)json_array_append_new(reports,
-                                        json_pack("{s:s}", "node", nodes->roster.at[i].name));
+            reports =
+                json_with_element(reports, json_pack("{s:s}", "node", nodes->roster.at[i].name));
         }
     }
     /* The file may be ahead of its running node. That of a removed node may be outdated. */
     if (own != NULL && (has_own || !has_any)) {
-        (void)json_array_append_new(reports, https_report_of(own));
+        reports = json_with_element(reports, https_report_of(own));
     }
     return reports;
 }

@@ -3,6 +3,7 @@
 #include <strings.h>
 
 #include "config/site_move.h"
+#include "net/json/grow.h"
 #include "nodes/commands/setup/site_address.h"
 
 /* Zeroed unless it is an https URL. */
@@ -26,7 +27,7 @@ static json_t *former_hosts(const struct config *config)
     for (unsigned i = 0; config_former_url(config, i) != NULL; i++) {
         const struct config_address at = secure_host(config_former_url(config, i));
         if (at.port != 0) {
-            (void)json_array_append_new(hosts, json_string(at.host));
+            hosts = json_with_element(hosts, json_string(at.host));
         }
     }
     return hosts;
@@ -43,7 +44,7 @@ static json_t *own_hosts(const struct config *config)
         /* Kafka's clients would get the new certificate, but may trust only the cluster's CA. */
         bool is_for_kafka = self->kafka.port != 0 && strcasecmp(self->kafka.host, all[i].host) == 0;
         if (all[i].port != 0 && !is_for_kafka) {
-            (void)json_array_append_new(hosts, json_string(all[i].host));
+            hosts = json_with_element(hosts, json_string(all[i].host));
         }
     }
     return hosts;

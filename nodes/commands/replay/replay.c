@@ -7,6 +7,7 @@
 #include "clients/cli/json.h"
 #include "nodes/commands/replay/replay.h"
 
+#include "net/json/grow.h"
 #include "nodes/bootstrap/folder.h"
 #include "views/snapshot/format.h"
 
@@ -72,10 +73,10 @@ static json_t *check_json(const struct replay *r, const struct replay_check *c)
         char text[ADDRESS_TEXT_MAX];
         bool is_node = t->node != REPLAY_SNAPSHOT;
         const char *node = is_node ? target_name(r, t, text) : NULL;
-        json_array_append_new(is_node ? nodes : snapshots,
-                              json_pack("{s:s*, s:I, s:s, s:s, s:b}", "node", node, "offset",
-                                        (json_int_t)t->offset, "hash", t->hash, "replayed", t->ours,
-                                        "same", is_same(t)));
+        json_t **list = is_node ? &nodes : &snapshots;
+        *list = json_with_element(*list, json_pack("{s:s*, s:I, s:s, s:s, s:b}", "node", node,
+                                                   "offset", (json_int_t)t->offset, "hash", t->hash,
+                                                   "replayed", t->ours, "same", is_same(t)));
     }
     return json_pack("{s:s, s:i, s:I, s:o, s:o}", "topic", view_topic_names[c->topic], "partition",
                      (int)c->partition, "from", (json_int_t)c->from, "nodes", nodes, "snapshots",
@@ -86,7 +87,7 @@ static enum cli_exit print_json(const struct replay *r)
 {
     json_t *list = json_array();
     for (size_t i = 0; i < r->n_checks; i++) {
-        json_array_append_new(list, check_json(r, &r->checks[i]));
+        list = json_with_element(list, check_json(r, &r->checks[i]));
     }
     return cli_print_json(json_pack("{s:I, s:i, s:i, s:o}", "records", (json_int_t)r->records,
                                     "nodes", (int)replay_count_nodes(r), "different",

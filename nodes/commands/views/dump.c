@@ -5,6 +5,7 @@
 
 #include "clients/cli/config_file.h"
 #include "clients/cli/json.h"
+#include "net/json/grow.h"
 #include "nodes/commands/views/views.h"
 #include "views/schema/catalog.h"
 #include "views/schema/print.h"
@@ -96,9 +97,9 @@ static void report_size(struct dump *d, const char *name, struct table_size *siz
 {
     const char *topic = view_topic_names[d->walk.topic];
     if (d->json) {
-        json_array_append_new(d->tables, json_pack("{s:s, s:s, s:I, s:I}", "topic", topic, "table",
-                                                   name, "entries", (json_int_t)size->entries,
-                                                   "bytes", (json_int_t)size->bytes));
+        d->tables = json_with_element(
+            d->tables, json_pack("{s:s, s:s, s:I, s:I}", "topic", topic, "table", name, "entries",
+                                 (json_int_t)size->entries, "bytes", (json_int_t)size->bytes));
     } else {
         printf("%-10s %-32s %12" PRId64 " %14" PRId64 "\n", topic, name, size->entries,
                size->bytes);
@@ -145,7 +146,8 @@ static int count_partitions(struct dump *d, struct error *err)
         (void)cli_fail(CLI_OK, "this node has %u of %u partitions of %s; see `weir cluster homes`",
                        n_stored, d->n_partitions, topic);
     }
-    json_array_append_new(d->topics, json_pack("{s:s, s:i, s:i}", "topic", topic, "partitions",
+    d->topics =
+        json_with_element(d->topics, json_pack("{s:s, s:i, s:i}", "topic", topic, "partitions",
                                                (int)d->n_partitions, "stored", (int)n_stored));
     return 0;
 }

@@ -1,5 +1,6 @@
 /* weir views schema: the rows of all tables. tools/docs makes the data model's page from them. */
 #include "clients/cli/json.h"
+#include "net/json/grow.h"
 #include "nodes/commands/views/views.h"
 #include "proto/messages.h"
 #include "views/schema/catalog.h"
@@ -30,7 +31,7 @@ static json_t *table_json(enum view_topic topic, const struct view_table *table)
     json_t *key = json_array();
     for (const struct key_part *part = table->key; part->type != KEY_END; part++) {
         if (part->type != KEY_FIXED) {
-            json_array_append_new(key, json_string(part->name));
+            key = json_with_element(key, json_string(part->name));
         }
     }
     const char *type =
@@ -48,7 +49,7 @@ static int run_command(const struct cli_call *call)
     (void)call;
     for (enum view_topic topic = 0; topic < VIEW_TOPICS; topic++) {
         for (size_t i = 0; schema_table(topic, i) != NULL; i++) {
-            json_array_append_new(tables, table_json(topic, schema_table(topic, i)));
+            tables = json_with_element(tables, table_json(topic, schema_table(topic, i)));
         }
     }
     return (int)cli_print_json(json_pack("{s:o}", "tables", tables));
