@@ -11,6 +11,7 @@
 #include "clients/blocking/wait.h"
 #include "clients/cli/config_file.h"
 #include "clients/cli/json.h"
+#include "net/json/grow.h"
 #include "nodes/bootstrap/folder.h"
 #include "nodes/commands/backup/backup.h"
 #include "nodes/site/secrets/keyring.h"
@@ -80,7 +81,7 @@ static json_t *shares_json(const struct backup_info *info)
     json_t *shares = json_array();
     for (uint32_t i = 0; i < info->n_shares; i++) {
         const struct summary *s = &info->shares[i];
-        (void)json_array_append_new(
+        shares = json_with_element(
             shares, json_pack("{s:i, s:o, s:o, s:I, s:I, s:I}", "share", (int)i, "newest_ms",
                               time_json(s->newest_ms), "media_ms", time_json(s->media_ms),
                               "media_files", (json_int_t)s->files, "media_bytes",
@@ -96,7 +97,7 @@ static json_t *info_json(const struct backup_info *info)
     (void)snprintf(cluster, sizeof(cluster), "%016" PRIx64, info->cluster_id);
     for (unsigned i = 0; i < info->n_partitions; i++) {
         const struct backup_partition *p = &info->partitions[i];
-        json_array_append_new(
+        partitions = json_with_element(
             partitions, json_pack("{s:s, s:i, s:I, s:I, s:I}", "topic", p->topic, "partition",
                                   (int)p->partition, "start", (json_int_t)p->start, "whole_from",
                                   (json_int_t)p->whole_from, "end", (json_int_t)p->end));
@@ -284,8 +285,8 @@ static enum cli_exit verify(struct inspection *in)
     }
     if (in->json) {
         json_t *json = info_json(info);
-        (void)json_object_set_new(json, "records", json_integer((json_int_t)result.records));
-        (void)json_object_set_new(json, "snapshots", json_integer(result.snapshots));
+        json = json_with_field(json, "records", json_integer((json_int_t)result.records));
+        json = json_with_field(json, "snapshots", json_integer(result.snapshots));
         return cli_print_json(json);
     }
     print_info(info);

@@ -12,6 +12,8 @@
 #include "clients/backup/writer.h"
 #include "clients/blocking/wait.h"
 #include "clients/cli/config_file.h"
+#include "clients/cli/json.h"
+#include "net/json/grow.h"
 #include "nodes/commands/backup/backup.h"
 #include "nodes/commands/restore/hold.h"
 
@@ -108,11 +110,10 @@ static void print_pass(const struct run *r)
             (json_int_t)p->record_bytes, "media_files", (json_int_t)p->media_files, "media_bytes",
             (json_int_t)p->media_bytes, "recordings_left", (json_int_t)p->recordings_left);
         if (r->at_homes) {
-            (void)json_object_set_new(line, "writes_records", json_boolean(r->writes_records));
-            (void)json_object_set_new(line, "shares", json_integer(p->partitions_done));
+            line = json_with_field(line, "writes_records", json_boolean(r->writes_records));
+            line = json_with_field(line, "shares", json_integer(p->partitions_done));
         }
-        (void)json_dumpf(line, stdout, JSON_COMPACT);
-        json_decref(line);
+        cli_put_json(line, JSON_COMPACT);
     } else if (!r->writes_records) {
         printf("pass of %s: another machine copies the records",
                backup_time_text(p->newest_ms).text);

@@ -14,6 +14,7 @@
 #include "config/move/stored.h"
 #include "config/records_only.h"
 #include "config/release.h"
+#include "net/json/grow.h"
 #include "nodes/commands/backup/backup.h"
 #include "nodes/commands/restore/at_homes.h"
 #include "nodes/commands/restore/hold.h"
@@ -252,7 +253,7 @@ static json_t *names_json(const struct names *names)
 {
     json_t *list = json_array();
     for (const struct named *n = NULL; (n = names_next(names, n)) != NULL;) {
-        (void)json_array_append_new(list, json_string(n->text));
+        list = json_with_element(list, json_string(n->text));
     }
     return list;
 }
@@ -370,12 +371,12 @@ static enum cli_exit print_summary(const struct command *c)
     start_site_url(r->config, url);
     if (c->cluster.json) {
         json_t *summary = summary_json(r);
-        (void)json_object_set_new(summary, "deferred_media_files",
+        summary = json_with_field(summary, "deferred_media_files",
                                   json_integer((json_int_t)r->totals.media_deferred));
-        (void)json_object_set_new(
+        summary = json_with_field(
             summary, "cut_ms", r->info->cut_ms != 0 ? json_integer(r->info->cut_ms) : json_null());
-        (void)json_object_set_new(summary, "url", json_string(url));
-        (void)json_object_set_new(summary, "started", json_boolean(c->is_started));
+        summary = json_with_field(summary, "url", json_string(url));
+        summary = json_with_field(summary, "started", json_boolean(c->is_started));
         return cli_print_json(summary);
     }
     if (config_is_records_only(r->config)) {
