@@ -1,9 +1,9 @@
 /* Pictures of users. Each is converted by a process of its own, and stored with the user's personal
  * data. */
 #include "media/image/picture.h"
+#include "nodes/api/limits.h"
 #include "nodes/api/pictures/conversion.h"
 #include "nodes/api/pictures/picture_reply.h"
-#include "nodes/api/limits.h"
 #include "nodes/api/staff/staff.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/services/forwarding/forward.h"

@@ -1,10 +1,10 @@
 /* Roles: who may do what in a channel, and in the cluster. */
 #include <string.h>
 
-#include "nodes/api/limits.h"
-#include "nodes/api/staff/staff.h"
-#include "nodes/api/request.h"
 #include "nodes/api/grants/rights.h"
+#include "nodes/api/limits.h"
+#include "nodes/api/request.h"
+#include "nodes/api/staff/staff.h"
 #include "nodes/runtime/json/build.h"
 
 static int list_role(void *data, const struct account_role_entry *e)

@@ -4,10 +4,10 @@
 
 #include <string.h>
 
-#include "nodes/api/pictures/conversion.h"
 #include "nodes/api/channels/look.h"
-#include "nodes/api/pictures/picture_reply.h"
 #include "nodes/api/limits.h"
+#include "nodes/api/pictures/conversion.h"
+#include "nodes/api/pictures/picture_reply.h"
 #include "nodes/api/staff/staff.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/site/channel_look.h"

@@ -6,10 +6,10 @@
 
 #include "media/image/emote.h"
 #include "nodes/api/channels/channels.h"
-#include "nodes/api/pictures/conversion.h"
-#include "nodes/api/pictures/picture_reply.h"
 #include "nodes/api/field_error.h"
 #include "nodes/api/limits.h"
+#include "nodes/api/pictures/conversion.h"
+#include "nodes/api/pictures/picture_reply.h"
 #include "nodes/api/staff/staff.h"
 #include "nodes/runtime/json/build.h"
 #include "views/chat/record.h"

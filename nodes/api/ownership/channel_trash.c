@@ -2,10 +2,10 @@
  * job erases it when its time ends. The fold decides between that and a restoring request. */
 #include "views/accounts/trash.h"
 
-#include "nodes/api/ownership/owned.h"
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/jobs.h"
 #include "nodes/api/list.h"
+#include "nodes/api/ownership/owned.h"
 #include "nodes/api/staff/staff.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/site/site_limits.h"

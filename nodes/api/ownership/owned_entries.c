@@ -1,8 +1,8 @@
 /* Exports and erases the entries of views/erasure/index.h. nodes/maintenance/eraser.c finds what a
  * deletion misses: late records, and the entries of a pending migration. */
 #include "config/release.h"
-#include "nodes/api/ownership/owned.h"
 #include "nodes/api/homes.h"
+#include "nodes/api/ownership/owned.h"
 #include "nodes/api/slices.h"
 #include "nodes/services/forwarding/forward.h"
 #include "views/accounts/signings.h"

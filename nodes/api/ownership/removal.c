@@ -1,8 +1,8 @@
 /* Deletes accounts. */
-#include "nodes/api/ownership/owned.h"
 #include "nodes/api/accounts/password.h"
 #include "nodes/api/accounts/session.h"
 #include "nodes/api/channels/channels.h"
+#include "nodes/api/ownership/owned.h"
 #include <string.h>
 
 #include "base/logging.h"

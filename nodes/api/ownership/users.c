@@ -3,11 +3,11 @@
 #include <strings.h>
 
 #include "nodes/api/accounts/mutes.h"
-#include "nodes/api/ownership/owned.h"
 #include "nodes/api/field_error.h"
 #include "nodes/api/list.h"
-#include "nodes/api/staff/staff.h"
+#include "nodes/api/ownership/owned.h"
 #include "nodes/api/payments/payments.h"
+#include "nodes/api/staff/staff.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/site/shown_name.h"
 #include "views/text.h"

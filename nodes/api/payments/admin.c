@@ -2,8 +2,8 @@
 #include <string.h>
 
 #include "nodes/api/homes.h"
-#include "nodes/api/staff/staff.h"
 #include "nodes/api/payments/purchase.h"
+#include "nodes/api/staff/staff.h"
 #include "nodes/runtime/json/build.h"
 #include "views/ledger/newest.h"
 #include "views/text.h"

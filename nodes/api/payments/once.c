@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "nodes/api/shared_bans.h"
 #include "nodes/api/payments/payments.h"
+#include "nodes/api/shared_bans.h"
 #include "nodes/runtime/json/build.h"
 #include "proto/chat.pb-c.h"
 #include "views/accounts/accounts.h"

@@ -4,8 +4,8 @@
 #include <assert.h>
 #include <inttypes.h>
 
-#include "nodes/api/limits.h"
 #include "nodes/api/budget/budget.h"
+#include "nodes/api/limits.h"
 #include "nodes/api/recordings/bulk.h"
 #include "nodes/api/recordings/details.h"
 #include "nodes/runtime/json/build.h"

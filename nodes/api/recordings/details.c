@@ -5,8 +5,8 @@
 #include <string.h>
 #include <time.h>
 
-#include "nodes/api/limits.h"
 #include "nodes/api/budget/budget.h"
+#include "nodes/api/limits.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/services/video/broadcast_json.h"
 #include "nodes/services/video/recording_json.h"

@@ -1,8 +1,8 @@
 /* What a channel stores and may store, and what caches must drop. */
 #include <inttypes.h>
 
-#include "nodes/api/homes.h"
 #include "nodes/api/budget/budget.h"
+#include "nodes/api/homes.h"
 #include "nodes/api/recordings/editing.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/site/site_limits.h"

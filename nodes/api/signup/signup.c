@@ -8,9 +8,6 @@
 
 #include "base/logging.h"
 #include "base/text/strbuf.h"
-#include "nodes/api/signup/consent.h"
-#include "nodes/api/sso/oidc.h"
-#include "nodes/api/ownership/owned.h"
 #include "nodes/api/accounts/password.h"
 #include "nodes/api/accounts/reserved.h"
 #include "nodes/api/accounts/session.h"
@@ -18,6 +15,9 @@
 #include "nodes/api/field_error.h"
 #include "nodes/api/groups/joining.h"
 #include "nodes/api/limits.h"
+#include "nodes/api/ownership/owned.h"
+#include "nodes/api/signup/consent.h"
+#include "nodes/api/sso/oidc.h"
 #include "nodes/site/policy/policy.h"
 #include "views/accounts/addresses.h"
 

@@ -6,11 +6,11 @@
 #include "base/logging.h"
 #include "base/metrics.h"
 #include "net/transfer.h"
-#include "nodes/api/sso/oidc.h"
 #include "nodes/api/accounts/session.h"
-#include "nodes/api/sso/provider.h"
 #include "nodes/api/grants/rights.h"
 #include "nodes/api/grants/rules.h"
+#include "nodes/api/sso/oidc.h"
+#include "nodes/api/sso/provider.h"
 #include "nodes/site/policy/sso.h"
 #include "views/text.h"
 

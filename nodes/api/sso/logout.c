@@ -8,9 +8,9 @@
 #include "base/logging.h"
 #include "base/text/url.h"
 #include "net/jose/jws.h"
-#include "nodes/api/sso/oidc.h"
 #include "nodes/api/accounts/session.h"
 #include "nodes/api/accounts/tokens.h"
+#include "nodes/api/sso/oidc.h"
 #include "nodes/api/sso/provider.h"
 #include "views/limits/reservations.h"
 

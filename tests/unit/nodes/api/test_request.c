@@ -4,14 +4,14 @@
 #include <string.h>
 
 #include "base/text/strbuf.h"
-#include "nodes/api/ownership/owned.h"
 #include "nodes/api/homes.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/list.h"
 #include "nodes/api/lock.h"
-#include "nodes/api/staff/report_store.h"
+#include "nodes/api/ownership/owned.h"
 #include "nodes/api/request.h"
 #include "nodes/api/slices.h"
+#include "nodes/api/staff/report_store.h"
 #include "nodes/homes/homes.h"
 #include "nodes/runtime/calls/calls.h"
 #include "nodes/services/dispatch.h"
