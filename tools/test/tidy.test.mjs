@@ -32,6 +32,37 @@ test('tidy__refuses_includes_against_the_layers', (t) => {
   for (const path of Object.keys(includes)) assert.ok(output.includes(`${path}:1:`), path);
 });
 
+const cyclesIn = (output) => output.match(/^.*import cycle.*/gm);
+
+test('tidy__refuses_cycles_between_subjects_of_the_api', (t) => {
+  const files = {
+    'nodes/api/a/one.c': '#include "nodes/api/a/two.h"\n#include "nodes/api/b/one.h"\n',
+    'nodes/api/a/two.c': '#include "nodes/api/c/one.h"\n',
+    'nodes/api/b/two.h': '#include "nodes/api/c/one.h"\n',
+  };
+  assert.equal(cyclesIn(tidy(t, files).output), null);
+  files['nodes/api/c/two.c'] = '\n#include "nodes/api/a/two.h"\n';
+  assert.deepEqual(cyclesIn(tidy(t, files).output), [
+    'nodes/api/c/two.c:2: import cycle: nodes/api/a -> nodes/api/b -> nodes/api/c -> nodes/api/a',
+  ]);
+});
+
+test('tidy__refuses_cycles_between_modules_of_the_web_app', (t) => {
+  const [a, b] = ['clients/web/src/a.tsx', 'clients/web/src/parts/b.ts'];
+  const cyclesWith = (text) =>
+    cyclesIn(tidy(t, { [a]: "import { b } from './parts/b';\n", [b]: text }).output);
+  assert.equal(cyclesWith("import { h } from 'preact';"), null);
+  for (const text of [
+    "import { a } from '../a';",
+    "import type { A } from '../a.tsx';",
+    "export * from '../a';",
+    "import '../a';",
+    "const load = () => import('../a');",
+  ]) {
+    assert.deepEqual(cyclesWith(text), [`${b}:1: import cycle: ${a} -> ${b} -> ${a}`], text);
+  }
+});
+
 test('tidy__limits_the_files_of_source_folders', (t) => {
   const { status, output } = tidy(t, {
     ...filesIn('base', 50),
