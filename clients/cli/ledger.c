@@ -42,7 +42,8 @@ static const char *reference_of(const json_t *e)
     return plain ? key : "";
 }
 
-/* A line for each posting. Spreadsheets show all cells as they are: names have only letters, digits, "_" and ":". */
+/* A line for each posting. Spreadsheets show all cells as they are: names have only letters,
+ * digits, "_" and ":". */
 static void print_entry(const json_t *e)
 {
     const json_t *postings = json_object_get(e, "postings"), *p = NULL;
@@ -98,7 +99,7 @@ static enum cli_exit export_json(struct admin_call *a, const struct admin_reques
         if (json_object_set(a->answer, "entries", entries) != 0) {
             json_decref(entries);
             return cli_fail(CLI_FAILED, "out of memory");
-        } /* replacing a value can't fail */
+        }
         rv = cli_print_json(json_incref(a->answer));
     }
     json_decref(entries);

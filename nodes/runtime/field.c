@@ -164,7 +164,7 @@ static json_t *explain_limits(int64_t min, int64_t max, const char *words, struc
     return json_pack("{s:I, s:I}", "min", (json_int_t)min, "max", (json_int_t)max);
 }
 
-/* Writes the rule for people, and returns its values for programs, or NULL. */
+/* Writes the rule for people, and returns its values for programs. */
 static json_t *explain(const struct field *field, enum field_rule rule, struct strbuf *out)
 {
     switch (rule) {

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/grow.h"
+#include "base/text/utf8.h"
 #include "clients/cli/access/access.h"
 #include "clients/cli/json.h"
 #include "clients/cli/login.h"
@@ -120,12 +121,15 @@ static enum cli_exit print_json(const struct listing *l)
     json_t *rules = json_array();
     for (size_t i = 0; i < l->n_rules; i++) {
         const struct access_rule *r = &l->rules[i];
-        rules = json_with_element(rules,
-                                  json_pack("{s:s, s:s, s:s, s:s, s:s?, s:b, s:s}", "user", r->user,
-                                            "permission", r->deny ? "deny" : "allow", "operation",
-                                            access_operation_name(r->operation), "resource",
-                                            access_resource_name(r->resource), "name", r->name,
-                                            "prefix", r->prefixed, "host", r->host));
+        char name[ACCESS_NAME_SIZE]; /* a rule may name any bytes */
+        const bool is_text = utf8_valid(r->name, strlen(r->name));
+        utf8_printable(name, sizeof(name), r->name, strlen(r->name));
+        rules = json_with_element(
+            rules,
+            json_pack("{s:s, s:s, s:s, s:s, s:s?, s:b, s:s}", "user", r->user, "permission",
+                      r->deny ? "deny" : "allow", "operation", access_operation_name(r->operation),
+                      "resource", access_resource_name(r->resource), "name",
+                      is_text ? r->name : name, "prefix", r->prefixed, "host", r->host));
     }
     return cli_print_json(json_pack("{s:O, s:o}", "users", l->users, "rules", rules));
 }

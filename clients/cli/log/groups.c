@@ -318,8 +318,8 @@ static enum cli_exit print_rows(const struct summary *s, const struct group_rows
         total += lag > 0 ? lag : 0;
         partitions = json_with_element(
             partitions,
-            json_pack("{s:s, s:I, s:o, s:o, s:o, s:s, s:s, s:s, s:s*}", "topic", p->topic,
-                      "partition", (json_int_t)p->partition, "committed",
+            json_pack("{s:s, s:I, s:o, s:o, s:o, s:s, s:s, s:s, s:s*}", "topic",
+                      group_shown(p->topic), "partition", (json_int_t)p->partition, "committed",
                       group_offset_json(p->committed), "end", group_offset_json(p->end), "lag",
                       group_offset_json(lag), "member", p->member, "client", p->client, "peer",
                       p->peer, "instance", p->instance[0] != '\0' ? p->instance : NULL));

@@ -14,6 +14,7 @@
 #include <limits.h>
 #include <string.h>
 
+#include "base/text/utf8.h"
 #include "clients/cli/ask.h"
 #include "clients/cli/json.h"
 #include "clients/cli/log/log.h"
@@ -62,7 +63,7 @@ static void judge(struct replica *r, enum verdict verdict, const char *text)
 {
     if (verdict > r->verdict) {
         r->verdict = verdict;
-        (void)snprintf(r->text, sizeof(r->text), "%s", text);
+        utf8_printable(r->text, sizeof(r->text), text, strlen(text));
     }
 }
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/text/strbuf.h"
+#include "base/text/utf8.h"
 
 #define NAME_SIZE          256
 #define TOPICS_PER_REQUEST 100
@@ -46,10 +47,14 @@ static bool add_number(json_t *topic, const char *field, json_int_t number)
     return json_object_set_new(topic, field, json_integer(number)) == 0;
 }
 
-/* Kafka hides the value of a secret setting. False: out of memory. */
+/* Kafka hides the value of a secret setting. Text that is not UTF-8 counts as not reported. False:
+ * out of memory. */
 static bool add_setting(json_t *topic, const char *name, const char *value, bool is_explicit)
 {
-    if (value != NULL &&
+    if (!utf8_valid(name, strlen(name))) {
+        return true;
+    }
+    if (value != NULL && utf8_valid(value, strlen(value)) &&
         json_object_set_new(json_object_get(topic, "settings"), name, json_string(value)) != 0) {
         return false;
     }

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/text/utf8.h"
 #include "nodes/api/field_error.h"
 #include "nodes/api/limits.h"
 #include "nodes/homes/homes.h"
@@ -44,10 +45,12 @@ static void on_status(void *data, uint32_t node_id, int rc, const void *reply)
     const Weir__PullStatusReply *m = reply;
     const struct config_node *holder = node_with_id(req->node, node_id);
     if (rc == 0 && holder != NULL) {
+        char detail[ERROR_TEXT_MAX]; /* it may quote the source */
+        utf8_printable(detail, sizeof(detail), m->detail, strlen(m->detail));
         if (json_object_update_new(json_object_get(req->prepared, "source"),
                                    JSON_OBJECT(JSON_TEXT("state", m->state),
                                                JSON_TEXT_OR_NULL("problem", or_null(m->problem)),
-                                               JSON_TEXT_OR_NULL("detail", or_null(m->detail)),
+                                               JSON_TEXT_OR_NULL("detail", or_null(detail)),
                                                JSON_INT("failures", m->failures),
                                                JSON_TEXT("node", holder->name))) != 0) {
             (void)api_check(req, WEIR_ENOMEM, "source");

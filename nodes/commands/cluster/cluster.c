@@ -1,7 +1,9 @@
 /* weir cluster status */
 #include <jansson.h>
+#include <string.h>
 #include <sys/param.h>
 
+#include "base/text/utf8.h"
 #include "clients/cli/ask.h"
 #include "clients/cli/json.h"
 #include "clients/cli/replicas.h"
@@ -187,8 +189,10 @@ static json_t *node_json(const struct replicas *r, unsigned k)
     const Weir__BrokerStatus *s = replicas_node(r, k);
     const char *trouble = failure_of(r, k);
     if (s == NULL) {
+        char error[ERROR_TEXT_MAX];
+        utf8_printable(error, sizeof(error), r->down[k], strlen(r->down[k]));
         return json_pack("{s:s, s:s, s:b, s:s}", "name", n->name, "broker", n->address, "up", 0,
-                         "error", trouble);
+                         "error", error);
     }
     json_t *names = json_array();
     for (size_t i = 0; i < role_names_len; i++) {

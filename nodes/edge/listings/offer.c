@@ -66,7 +66,7 @@ static int preview_tier(const struct seller *s, uint64_t broadcast, bool is_for_
     return tier == WATCH_NOT_FOR_SALE ? 0 : MAX(tier, s->channel_tier);
 }
 
-/* NULL: it has none. */
+/* JSON's null: it has none. */
 static json_t *preview_json(const struct seller *s, const struct lifecycle_broadcast *b,
                             bool is_for_list)
 {

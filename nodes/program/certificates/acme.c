@@ -8,6 +8,7 @@
 #include "base/env_call.h"
 #include "base/logging.h"
 #include "base/text/strbuf.h"
+#include "base/text/utf8.h"
 #include "net/json/grow.h"
 #include "net/json/text.h"
 #include "nodes/commands/https/command.h"
@@ -150,7 +151,9 @@ static void respond(struct job *job, int rc)
 {
     http_on_abort(job->ex, NULL, NULL);
     if (rc != 0) {
-        job->texts = json_with_field(job->texts, "message", json_string(job->err.text));
+        char message[ERROR_TEXT_MAX];
+        utf8_printable(message, sizeof(message), job->err.text, strlen(job->err.text));
+        job->texts = json_with_field(job->texts, "message", json_string(message));
     }
     char *text = json_to_text(job->texts, JSON_COMPACT);
     if (text == NULL) {

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text/utf8.h"
 #include "clients/cli/admin.h"
 #include "net/json/grow.h"
 #include "nodes/commands/https/folder.h"
@@ -15,7 +16,7 @@ json_t *certificate_files_read(const char *data_dir, json_t *texts)
     const struct machine_path folder = machine_path(data_dir, "https");
     for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
         char *text = https_read_file(folder.text, parts[i].file, NULL);
-        if (text != NULL) {
+        if (text != NULL && utf8_valid(text, strlen(text))) {
             texts = json_with_field(texts, parts[i].member, json_string(text));
         }
         free(text);

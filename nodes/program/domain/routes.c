@@ -68,7 +68,7 @@ static json_t *hosts_json(const struct config_node *self)
     return hosts;
 }
 
-/* The site's address without site.url. NULL: others can't know this node by its line. */
+/* The site's address without site.url, if others can know this node by its line. */
 static json_t *with_own_url(json_t *state, const struct config *config)
 {
     char url[CONFIG_URL_MAX];
@@ -103,12 +103,12 @@ static void get_state(void *data, struct http_exchange *ex)
         {"has_stripe", strcmp(c->payments_provider, "stripe") == 0},
     };
     uint16_t rtmp_port = c->site_rtmp.port != 0 ? c->site_rtmp.port : node->self->rtmp.port;
-    json_t *state =
-        json_pack("{s:s, s:o, s:i, s:i, s:i, s:o, s:o}", "url", c->site_url, "move",
-                  site_move_json(&d->move), "http_port", c->listen.http.port, "https_port",
-                  d->own_https_port, "rtmp_port", rtmp_port, "hosts", hosts_json(node->self),
-                  "relays", has_views ? relays_hosts_json(node->relays) : json_object());
-    state = with_own_url(state, c);
+    json_t *state = with_own_url(json_pack("{s:s}", "url", c->site_url), c);
+    state = json_with_fields(
+        state, json_pack("{s:o, s:i, s:i, s:i, s:o, s:o}", "move", site_move_json(&d->move),
+                         "http_port", c->listen.http.port, "https_port", d->own_https_port,
+                         "rtmp_port", rtmp_port, "hosts", hosts_json(node->self), "relays",
+                         has_views ? relays_hosts_json(node->relays) : json_object()));
     for (size_t i = 0; i < sizeof(facts) / sizeof(facts[0]); i++) {
         state = json_with_field(state, facts[i].name, json_boolean(facts[i].is_true));
     }

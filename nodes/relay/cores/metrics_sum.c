@@ -2,12 +2,14 @@
  * keep their order, which the buckets of a histogram need. */
 #include "nodes/relay/cores/metrics_sum.h"
 
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/error.h"
 #include "base/text/affix.h"
+#include "base/text/utf8.h"
 #include "net/json/grow.h"
 
 #define LINE_SIZE 1024
@@ -54,6 +56,9 @@ static void add_series(struct reader *r, char *line)
     }
     *space = '\0';
     double value = strtod(space + 1, NULL);
+    if (!isfinite(value) || !utf8_valid(line, strlen(line))) { /* JSON can't hold it */
+        return;
+    }
     json_t *known = json_object_get(r->values, line);
     if (known == NULL) {
         r->sum = json_unless_failed(r->sum, json_object_set_new(r->values, line, json_real(value)));

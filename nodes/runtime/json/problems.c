@@ -2,15 +2,19 @@
 
 #include <string.h>
 
+#include "base/text/utf8.h"
 #include "net/json/grow.h"
 #include "proto/homes.pb-c.h"
 
 static json_t *append(json_t *array, const char *kind, const char *subject, const char *text,
                       bool is_failure)
 {
-    array = json_with_element(array, json_pack("{s:s, s:s, s:s, s:b}", "kind", kind, "subject",
-                                               subject, "text", text, "failure", is_failure));
-    return array;
+    struct problem shown; /* the texts may quote file names */
+    utf8_printable(shown.subject, sizeof(shown.subject), subject, strlen(subject));
+    utf8_printable(shown.text, sizeof(shown.text), text, strlen(text));
+    return json_with_element(array,
+                             json_pack("{s:s, s:s, s:s, s:b}", "kind", kind, "subject",
+                                       shown.subject, "text", shown.text, "failure", is_failure));
 }
 
 json_t *problems_json(const struct problems *list)

@@ -6,6 +6,7 @@
 
 #include "base/logging.h"
 #include "base/text/url.h"
+#include "base/text/utf8.h"
 #include "net/json/grow.h"
 #include "nodes/services/health/condition.h"
 #include "nodes/services/relays/priv.h"
@@ -45,8 +46,8 @@ json_t *relays_hosts_json(struct node_relays *relays)
     LIST_FOREACH(it, &relays->conns)
     {
         const struct relay_conn *conn = list_entry(it, struct relay_conn, in_relays);
-        if (conn->handle.name[0] != '\0') {
-            const struct url_host host = url_host(conn->authority);
+        const struct url_host host = url_host(conn->authority);
+        if (conn->handle.name[0] != '\0' && utf8_valid(host.name, host.len)) {
             hosts = json_with_field(hosts, conn->handle.name, json_stringn(host.name, host.len));
         }
     }
