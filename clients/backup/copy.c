@@ -221,6 +221,15 @@ static int store_new(struct sealer *z, struct extent *e)
     return writer_commit(w, z->err);
 }
 
+/* While the backup was away, compaction may have removed the tombstone of a copied value. Only a
+ * fresh copy then drops that key. With transactions, the cut decides about those. */
+static bool may_lack_tombstone(const struct sealer *z, const struct entry_info *info)
+{
+    const struct backup_partition *p = &z->s->p;
+    return z->w->is_resumed && p->compacted && !p->has_transactions && p->end > 0 &&
+           info->batch.record_count < batch_offsets(&info->batch);
+}
+
 /* 1: the pass ends before this batch. */
 static int add_new(void *data, const uint8_t *batch, const struct entry_info *info)
 {
@@ -229,7 +238,10 @@ static int add_new(void *data, const uint8_t *batch, const struct entry_info *in
     if (ends_exclude(z->s, info)) {
         return 1;
     }
-    int rc = losses_check_batch(z->s, info, z->err);
+    if (may_lack_tombstone(z, info)) {
+        retain_request_checkpoint(z->w);
+    }
+    int rc = losses_check_batch(z->s, batch, info, z->err);
     if (rc == 0) {
         rc = add_batch(z, batch, info);
     }

@@ -7,6 +7,7 @@
 #include <sys/param.h>
 
 #include "clients/backup/writer_priv.h"
+#include "proto/rules.pb-c.h"
 #include "views/snapshot/catalog.h"
 
 static void warn_once(struct writer *w, const char *text)
@@ -51,23 +52,74 @@ void losses_note_gap(struct writer *w, struct stream *s, int64_t offset)
     }
 }
 
+static int64_t whole_from(const struct stream *s)
+{
+    return MAX(s->p.whole_from, s->gap_to);
+}
+
+/* A gap from trimming lies between two extents, and a loss within one. */
+static bool has_uncovered_loss(const struct stream *s)
+{
+    for (size_t i = 0; s->gap_to > s->p.whole_from && i < s->extents.n; i++) {
+        if (s->extents.at[i].from < s->gap_to && s->gap_to < s->extents.at[i].to) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void losses_recall(struct writer *w)
+{
+    for (const struct stream *s = w->m.streams; s < w->m.streams + w->m.n_streams; s++) {
+        if (strcmp(s->p.topic, SNAPSHOT_TOPIC) == 0 && s->p.partition == SNAPSHOT_CATALOG) {
+            w->losses.awaits_snapshots |= s->copied > s->p.end; /* its gaps are not stored */
+        } else if (has_snapshots(s) || strcmp(s->p.topic, SNAPSHOT_TOPIC) == 0) {
+            w->losses.awaits_snapshots |= has_uncovered_loss(s);
+        }
+    }
+}
+
 /* A recovery fills unused offsets with empty batches. If one overlapped copied records, no time of
  * the backup could be restored. Behind a gap, the first batch may begin earlier. */
-int losses_check_batch(const struct stream *s, const struct entry_info *info, struct error *err)
+static bool replaces_last_records(const struct stream *s, const struct entry_info *info)
 {
-    const bool overlaps = info->batch.base_offset.v < s->copied && s->copied > s->gap_to;
-    if (!overlaps || info->batch.record_count > 0 || !has_snapshots(s) || s->p.compacted) {
+    return info->batch.record_count == 0 && info->batch.base_offset.v < s->copied &&
+           s->copied > s->gap_to;
+}
+
+/* A recovery's last record names earlier ones that it has given up. A pass that ended before that
+ * record has read the log before the recovery. So a restore would fold what the site has not. */
+static bool gives_up_earlier_records(const struct stream *s, const uint8_t *batch,
+                                     const struct entry_info *info)
+{
+    const size_t key_len = strlen(VIEW_RULES_KEY);
+    struct batch_iter it;
+    struct batch_record r;
+    if (batch_iter_init(&it, batch, info->size, NULL) != 0 || batch_iter_next(&it, &r, NULL) != 1 ||
+        r.key_len != (int32_t)key_len || memcmp(r.key, VIEW_RULES_KEY, key_len) != 0 ||
+        r.value == NULL) {
+        return false;
+    }
+    Weir__ViewRules *m = weir__view_rules__unpack(NULL, (size_t)r.value_len, r.value);
+    const bool overlaps =
+        m != NULL && m->given_up_from < s->p.end && m->given_up_to > whole_from(s);
+    weir__view_rules__free_unpacked(m, NULL);
+    return overlaps;
+}
+
+int losses_check_batch(const struct stream *s, const uint8_t *batch, const struct entry_info *info,
+                       struct error *err)
+{
+    if (!has_snapshots(s) || s->p.compacted) {
+        return 0;
+    }
+    if (!replaces_last_records(s, info) && !gives_up_earlier_records(s, batch, info)) {
         return 0;
     }
     return error_set(err, WEIR_ECORRUPT,
                      "%.100s-%u: a recovery has given up records that this backup has; keep it, "
                      "and start a backup to an empty target",
                      s->p.topic, s->p.partition);
-}
-
-static int64_t whole_from(const struct stream *s)
-{
-    return MAX(s->p.whole_from, s->gap_to);
 }
 
 static bool covers(const struct manifest *m, const struct stream *s, const struct snapshot *snap)

@@ -291,6 +291,10 @@ static int prepare(struct writer *w, const struct source_cluster *cluster, struc
     if (rc == 0) {
         rc = check_streams(w, err);
     }
+    w->is_resumed = !w->checked;
+    if (w->is_resumed) {
+        losses_recall(w);
+    }
     w->checked = rc == 0;
     return rc;
 }

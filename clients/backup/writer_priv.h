@@ -60,6 +60,7 @@ struct writer {
     struct writer_idle idle;
     struct writer_losses losses;
     struct cut cut;
+    bool is_resumed;  /* the running pass is the first since the manifest was loaded */
     bool is_repeated; /* the running pass, for lack of a cut */
     bool has_lock;
     unsigned failed_passes; /* in a row, with the lock of a divided backup */
@@ -190,7 +191,10 @@ bool losses_skip(struct writer *w, struct source_range *range, int rc, const str
 /* The stream's copy continues at this offset, behind lost records. */
 void losses_note_gap(struct writer *w, struct stream *s, int64_t offset);
 /* Before a new batch is copied. WEIR_ECORRUPT: a recovery has given up copied records. */
-int losses_check_batch(const struct stream *s, const struct entry_info *info, struct error *err);
+int losses_check_batch(const struct stream *s, const uint8_t *batch, const struct entry_info *info,
+                       struct error *err);
+/* Before the first copy after a load: finds the gaps that an incomplete pass has stored. */
+void losses_recall(struct writer *w);
 /* Before a pass completes. WEIR_EUNAVAILABLE: it lacks a snapshot behind such a gap. */
 int losses_require_snapshots(struct writer *w, struct error *err);
 

@@ -174,7 +174,7 @@ int survivors_identify(struct survivors *s, struct error *err)
 
 struct replica_summary {
     uint64_t term, index; /* of the last entry */
-    int64_t start, end, newest_ms;
+    int64_t start, end, newest_ms, tombstones_ms;
     int64_t missing;
     bool has_damaged_end;
 };
@@ -208,10 +208,14 @@ static void summarise_entry(void *data, const struct dump_entry *e)
         r->end = entry_end(&info);
         r->newest_ms = info.batch.record_count > 0 ? info.append_ms : r->newest_ms;
     }
-    if (e->frame.type == LOG_ENTRY_CONTROL &&
-        control_decode(e->payload, e->frame.len, &control, NULL) == 0 &&
-        control.kind == CONTROL_START && control.offset.v > r->start) {
-        r->start = control.offset.v;
+    if (e->frame.type != LOG_ENTRY_CONTROL ||
+        control_decode(e->payload, e->frame.len, &control, NULL) != 0) {
+        return;
+    }
+    if (control.kind == CONTROL_START) {
+        r->start = MAX(r->start, control.offset.v);
+    } else if (control.kind == CONTROL_COMPACT) {
+        r->tombstones_ms = MAX(r->tombstones_ms, control.time_ms);
     }
 }
 
@@ -298,6 +302,7 @@ static int scan_partition(struct survivors *s, struct survivor_partition *p, str
     p->start = best.start;
     p->end = best.end;
     p->newest_ms = best.newest_ms;
+    p->tombstones_ms = best.tombstones_ms;
     p->has_damaged_end = best.has_damaged_end;
     return best.missing > 0 ? find_missing(s, p, err) : 0;
 }
@@ -478,8 +483,8 @@ static void read_entry(void *data, const struct dump_entry *e)
     }
 }
 
-int survivors_read(const struct survivors *s, const struct survivor_partition *p,
-                   survivors_batch_cb cb, void *data, struct error *err)
+static int read_all(const struct survivors *s, const struct survivor_partition *p,
+                    survivors_batch_cb cb, void *data, struct error *err)
 {
     char dir[FOLDER_PATH_SIZE];
     struct reading r = {
@@ -496,4 +501,44 @@ int survivors_read(const struct survivors *s, const struct survivor_partition *p
         fill_from_backup(&r);
     }
     return r.status != 0 ? r.status : rc;
+}
+
+struct filtering {
+    const struct entry_filter *filter;
+    struct bytes thinned;
+    survivors_batch_cb cb;
+    void *data;
+};
+
+static int filter_batch(void *data, const uint8_t *batch, size_t len, struct error *err)
+{
+    struct filtering *f = data;
+    struct entry_info info;
+    uint32_t n_removed = 0;
+    int rc = entry_parse(batch, len, &info, err);
+    if (rc != 0) {
+        return rc;
+    }
+    if (info.batch.record_count > 0 && (info.batch.attributes & BATCH_ATTRIBUTE_CONTROL) == 0) {
+        bytes_reset(&f->thinned);
+        rc = entry_thin(batch, len, f->filter, &f->thinned, &n_removed, err);
+    }
+    if (rc != 0) {
+        return rc;
+    }
+    return n_removed > 0 ? f->cb(f->data, f->thinned.data, f->thinned.len, err)
+                         : f->cb(f->data, batch, len, err);
+}
+
+int survivors_read(const struct survivors *s, const struct survivor_partition *p,
+                   survivors_batch_cb cb, void *data, struct error *err)
+{
+    if (p->filter == NULL) {
+        return read_all(s, p, cb, data, err);
+    }
+    struct filtering f = {.filter = p->filter, .cb = cb, .data = data};
+    bytes_init(&f.thinned, 2 * (size_t)BATCH_PLAIN_MAX); /* compressors reserve that much */
+    const int rc = read_all(s, p, filter_batch, &f, err);
+    bytes_close(&f.thinned);
+    return rc;
 }

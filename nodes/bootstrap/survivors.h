@@ -13,6 +13,8 @@
 
 #define SURVIVORS_MAX CONFIG_NODES_MAX
 
+struct entry_filter;
+
 struct survivor_partition {
     const char *topic;
     uint32_t number; /* of a topic that was created at run time; else 0 */
@@ -24,11 +26,14 @@ struct survivor_partition {
     int64_t restored;                  /* offsets that the backup supplies */
     bool has_damaged_end;              /* the replica had entries behind `end` */
     int64_t newest_ms;                 /* time of the last record; 0: none */
+    int64_t tombstones_ms;             /* compaction may have removed earlier tombstones */
     bool uses_backup;
     /* Set by the caller: */
-    bool has_snapshot_only; /* a snapshot has its state, and no replica */
-    bool is_untouched;      /* its folder stays as it is */
-    int64_t view_offset;    /* the node's view is written to the log at this offset; 0: it is not */
+    const struct entry_filter *filter; /* of the records that survivors_read gives; NULL: all */
+    bool has_outdated_backup;          /* it is not used, because it may have deleted keys */
+    bool has_snapshot_only;            /* a snapshot has its state, and no replica */
+    bool is_untouched;                 /* its folder stays as it is */
+    int64_t view_offset; /* the node's view is written to the log at this offset; 0: it is not */
 };
 
 /* Calls back with a partition's batches, in order. A result other than 0 ends that, and is

@@ -6,6 +6,7 @@
 #include "base/logging.h"
 #include "log/records/entry.h"
 #include "nodes/broker/groups/coordinator_priv.h"
+#include "nodes/broker/losses.h"
 #include "proto/event_topics.h"
 
 #define COMPLAINT_NS 1000000000u /* between two lines about invalid batches */
@@ -23,7 +24,7 @@ int append_check_replica(const struct replica *r, struct error *err)
     if (!group_is_leader(r->group)) {
         return error_set(err, WEIR_ENOTLEADER, "%s", error_name(WEIR_ENOTLEADER));
     }
-    return 0;
+    return losses_check_append(r, err);
 }
 
 /* Weir stamps its batches of events with their offset, and does not number them. They have gaps. */

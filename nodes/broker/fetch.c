@@ -3,7 +3,6 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "consensus/outage.h"
 #include "log/transactions/stable.h"
 #include "nodes/broker/broker_priv.h"
 #include "nodes/broker/compare/compare.h"
@@ -295,7 +294,7 @@ int broker_handle_fetch(struct conn *c, const struct frame *frame, const Protobu
     const Weir__BrokerFetch *m = (const Weir__BrokerFetch *)head;
     struct replica *r = broker_replica(c->broker, m->topic, m->partition);
     struct error why = {0};
-    if (r != NULL && r->group != NULL && group_outage(r->group) != OUTAGE_NONE) {
+    if (r != NULL && r->group != NULL && losses_partition_waits(r)) {
         (void)losses_refuse_fetch(c, frame->correlation, r, LOG_OFFSET(m->offset));
         return 0;
     }

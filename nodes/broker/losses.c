@@ -7,6 +7,36 @@
 #include "base/text/strbuf.h"
 #include "consensus/outage.h"
 #include "log/damage.h"
+#include "nodes/broker/groups/coordinator_priv.h"
+#include "nodes/broker/view_ends.h"
+
+static bool may_be_behind_view(const struct replica *r)
+{
+    return r->topic->own && group_is_alone(r->group);
+}
+
+int64_t losses_end_of_view(const struct replica *r)
+{
+    if (!may_be_behind_view(r)) {
+        return 0;
+    }
+    const uint64_t cluster_id = r->broker->cluster_view.cluster.id;
+    const int64_t end = view_ends_get(cluster_id, r->topic->name, r->partition);
+    return end > partition_end_offset(group_partition(r->group)).v ? end : 0;
+}
+
+bool losses_partition_waits(const struct replica *r)
+{
+    return group_outage(r->group) != OUTAGE_NONE || losses_end_of_view(r) != 0;
+}
+
+/* The gap may hold any group's newest offsets, or the fence of a producer. So none can continue. */
+static bool stops_groups(const struct replica *r)
+{
+    const struct coordinator *co = r->broker->coordinator;
+    return strcmp(r->topic->name, CONFIG_TOPIC_GROUPS) == 0 && co != NULL &&
+           r->partition < co->n_parts && co->parts[r->partition].fold_failed;
+}
 
 /* Relative to the data folder, because clients and /readyz get it too. */
 static void put_folder(struct strbuf *b, const struct replica *r)
@@ -62,11 +92,18 @@ static int64_t put_loss(struct strbuf *b, const struct replica *r)
         strbuf_printf(
             b, " is cut short or an old copy, and has lost any records from offset %" PRId64 " on",
             partition_end_offset(group_partition(r->group)).v);
+    } else if (losses_end_of_view(r) != 0) {
+        put_folder(b, r);
+        strbuf_printf(
+            b, " is an old copy, and has lost the records at offsets %" PRId64 " to %" PRId64,
+            partition_end_offset(group_partition(r->group)).v, losses_end_of_view(r) - 1);
     } else {
         end = put_gaps(b, r);
     }
-    if (outage != OUTAGE_NONE) {
+    if (losses_partition_waits(r)) {
         strbuf_put(b, ", so the partition waits");
+    } else if (stops_groups(r)) {
+        strbuf_put(b, ", so its consumer groups and transactions wait");
     }
     return end;
 }
@@ -87,7 +124,7 @@ static void put_remedy(struct strbuf *b, const struct replica *r)
 
 void losses_update(const struct replica *r)
 {
-    if (!group_is_beyond_repair(r->group)) {
+    if (!group_is_beyond_repair(r->group) && losses_end_of_view(r) == 0) {
         lost_records_drop(r);
         return;
     }
@@ -100,6 +137,26 @@ void losses_update(const struct replica *r)
     lost_records_put(r, &lost);
 }
 
+int losses_check_known(const struct replica *r, struct error *err)
+{
+    if (view_ends_are_expected() && may_be_behind_view(r)) {
+        return error_set(err, WEIR_EUNAVAILABLE, "this node is still starting");
+    }
+    return 0;
+}
+
+int losses_check_append(const struct replica *r, struct error *err)
+{
+    const int rv = losses_check_known(r, err);
+    if (rv != 0 || losses_end_of_view(r) == 0) {
+        return rv;
+    }
+    char text[ERROR_TEXT_MAX];
+    struct strbuf b = strbuf_over(text, sizeof(text));
+    (void)put_loss(&b, r);
+    return error_set(err, WEIR_EUNAVAILABLE, "%s", text);
+}
+
 bool losses_refuse_fetch(struct conn *c, uint64_t correlation, const struct replica *r,
                          struct log_offset offset)
 {
@@ -107,7 +164,7 @@ bool losses_refuse_fetch(struct conn *c, uint64_t correlation, const struct repl
     struct partition_loss loss;
     char text[ERROR_TEXT_MAX];
     struct strbuf b = strbuf_over(text, sizeof(text));
-    if (group_outage(r->group) != OUTAGE_NONE) {
+    if (losses_partition_waits(r)) {
         (void)put_loss(&b, r);
     } else if (partition_next_loss(group_partition(r->group), offset, &loss) &&
                loss.first.v == offset.v) {

@@ -8,6 +8,7 @@
 #include "log/transactions/stable.h"
 #include "nodes/broker/broker_priv.h"
 #include "nodes/broker/compare/compare.h"
+#include "nodes/broker/losses.h"
 #include "nodes/broker/transactions/pause.h"
 
 /* A request that waits for a majority, or searches. It keeps the connection's memory. */
@@ -30,8 +31,10 @@ static Weir__BrokerOffsets offsets_of(const struct replica *r, bool reads_uncomm
     const struct partition *p = group_partition(r->group);
     reply.start = partition_start_offset(p).v;
     reply.deleted_on_disk = reply.start - partition_first_offset(p).v;
-    reply.high_watermark = partition_readable_end(p, reads_uncommitted).v;
-    reply.end = partition_end_offset(p).v;
+    /* Lost records were acknowledged too. A backup must not take an old copy for complete. */
+    const int64_t lost_to = losses_end_of_view(r);
+    reply.high_watermark = MAX(partition_readable_end(p, reads_uncommitted).v, lost_to);
+    reply.end = MAX(partition_end_offset(p).v, lost_to);
     reply.leader = group_is_leader(r->group);
     reply.has_transactions = reads_uncommitted && txn_is_used_in(r);
     return reply;
@@ -215,6 +218,11 @@ int broker_handle_offsets(struct conn *c, const struct frame *frame, const Proto
         broker_conn_reply_error(c, frame->correlation,
                                 r == NULL ? WEIR_ENOTFOUND : WEIR_EUNAVAILABLE,
                                 r == NULL ? "no such topic or partition" : replica_trouble(r), r);
+        return 0;
+    }
+    struct error why = {0};
+    if (needs_majority(m) && losses_check_known(r, &why) != 0) {
+        broker_conn_reply_error(c, frame->correlation, why.code, why.text, r);
         return 0;
     }
     if (m->hold != 0) {

@@ -35,7 +35,7 @@ static void update_replica(struct replica *r, bool may_pack)
     }
     b->census.leading += group_is_leader(r->group);
     b->census.damaged += group_damage(r->group, text, sizeof(text));
-    b->census.beyond_repair += group_is_beyond_repair(r->group);
+    b->census.beyond_repair += group_is_beyond_repair(r->group) || losses_end_of_view(r) != 0;
     b->census.disputed += r->is_disputed;
     losses_update(r);
     metric_set(r->lag, (int64_t)lag);

@@ -25,6 +25,7 @@
 #include "net/tls.h"
 #include "nodes/bootstrap/start.h"
 #include "nodes/broker/broker_thread.h"
+#include "nodes/broker/view_ends.h"
 #include "nodes/maintenance/probes.h"
 #include "nodes/maintenance/settings.h"
 #include "nodes/program/certificates/acme.h"
@@ -42,6 +43,7 @@
 #include "nodes/program/restart.h"
 #include "nodes/program/services.h"
 #include "nodes/program/topics.h"
+#include "nodes/program/view_origin.h"
 #include "nodes/program/watch.h"
 #include "nodes/relay/cores/supervisor.h"
 #include "nodes/runtime/calls/calls.h"
@@ -503,6 +505,7 @@ static int start(struct process *p, struct error *err)
     for (; logged < p->config.n_warnings; logged++) {
         log_warn("configuration", "what=\"%s\"", p->config.warnings[logged]);
     }
+    view_ends_expect();
     if (rv == 0 && (p->config.roles & CONFIG_ROLE_LOG) != 0) {
         rv = log_start(p, err);
     }
@@ -519,6 +522,7 @@ static int start(struct process *p, struct error *err)
         rv = services_start(&p->node, &p->services, err);
     }
     if (rv == 0) {
+        view_origin_publish_ends(&p->node);
         rv = domain_start(&p->node, start_tls_late, p, &p->domain, err);
     }
     if (rv == 0 && p->processes != NULL) {

@@ -7,7 +7,9 @@
 
 #include "base/logging.h"
 #include "clients/log/binding.h"
+#include "nodes/broker/view_ends.h"
 #include "nodes/homes/refusal.h"
+#include "views/views.h"
 
 #define PREFIX    "cluster-"
 #define ID_DIGITS 16
@@ -74,4 +76,18 @@ void view_origin_bind(struct node *node)
         binding->id = has_views ? homes_cluster_id(node->homes) : 0;
         write_mark(node);
     }
+}
+
+void view_origin_publish_ends(const struct node *node)
+{
+    if (node->views == NULL) {
+        view_ends_publish(0);
+        return;
+    }
+    for (enum view_topic topic = 0; topic < VIEW_TOPICS; topic++) {
+        for (uint32_t i = 0; i < views_partitions(node->views, topic); i++) {
+            view_ends_add(view_topic_names[topic], views_offset(node->views, topic, i));
+        }
+    }
+    view_ends_publish(client_binding(node->client)->id);
 }

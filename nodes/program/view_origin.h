@@ -15,5 +15,7 @@
 
 /* Binds the node's client to that cluster. After homes_new, and before views_open. */
 void view_origin_bind(struct node *node);
+/* Tells the brokers how far the views are (nodes/broker/view_ends.h). Before any fold. */
+void view_origin_publish_ends(const struct node *node);
 
 #endif

@@ -108,12 +108,17 @@ static bool is_of_visitor(const struct api_request *req)
 static bool require_reader(struct api_request *req)
 {
     const char *ticket = api_text(req, WATCH_TICKET_PARAMETER);
-    if (req->who.role < ACCOUNT_STAFF &&
-        watch_broadcast_is_protected(req->views, req->name, WATCH_LIVE) &&
-        !watch_admits_broadcast(req->node, req->name, WATCH_LIVE, req->who.user, ticket)) {
+    if (req->who.role >= ACCOUNT_STAFF ||
+        !watch_broadcast_is_protected(req->views, req->name, WATCH_LIVE) ||
+        watch_admits_broadcast(req->node, req->name, WATCH_LIVE, req->who.user, ticket)) {
+        return !req->answered;
+    }
+    if (watch_may_lack_live_right(req->views, req->name)) {
+        api_error(req, 503, "unavailable", "this node is building its views");
+    } else {
         api_error(req, 403, "forbidden", "only those who may read this chat can report from it");
     }
-    return !req->answered;
+    return false;
 }
 
 static void post_reports(struct api_request *req)

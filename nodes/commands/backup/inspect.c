@@ -138,8 +138,9 @@ static void print_info(const struct backup_info *info)
                backup_time_text(info->cut_ms).text);
     }
     if (info->gap_ms != 0) {
-        printf("gap         before %s: the log was trimmed past the backup\n",
-               backup_time_text(info->gap_ms).text);
+        printf(
+            "gap         before %s: the log had lost or deleted records before they were copied\n",
+            backup_time_text(info->gap_ms).text);
     }
     printf("records     %s in %u partitions\n", backup_size_text(info->record_bytes).text,
            info->n_partitions);

@@ -38,8 +38,30 @@ static int64_t start_of(const struct backup_partition *source, const struct surv
     return continues_log && !backup_topic_is_outside(source->topic) ? 0 : source->whole_from;
 }
 
-int recover_use_backup(struct survivors *s, struct backup *b, struct error *err)
+static int complete(struct recovery *r, const struct backup *b, struct survivor_partition *p,
+                    struct error *err)
 {
+    const struct backup_partition *source = source_of(b, p);
+    if (source == NULL || p->is_untouched) {
+        return 0;
+    }
+    const struct backup_info *info = backup_info(b);
+    const int64_t backup_ms = source->has_transactions ? info->cut_ms : info->newest_ms;
+    int rc = recover_may_lack_tombstones(r->survivors, p, source->end, backup_ms, err);
+    if (rc != 0) {
+        p->has_outdated_backup = rc == 1;
+        return rc == 1 ? 0 : rc;
+    }
+    rc = survivors_add_backup(r->survivors, p, start_of(source, p), source->end, err);
+    if (rc != 0 || !p->uses_backup || (!source->compacted && p->tombstones_ms == 0)) {
+        return rc;
+    }
+    return recover_drop_deleted(r, p, source->whole_from, source->end, err);
+}
+
+int recover_use_backup(struct recovery *r, struct backup *b, struct error *err)
+{
+    struct survivors *s = r->survivors;
     if (backup_info(b)->cluster_id != s->cluster.id) {
         return error_set(err, WEIR_ECONFIG,
                          "the backup is of cluster %016" PRIx64 ", and this is %016" PRIx64
@@ -49,11 +71,7 @@ int recover_use_backup(struct survivors *s, struct backup *b, struct error *err)
     s->backup = (struct survivors_backup){b, read_batches};
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < s->n_partitions; i++) {
-        struct survivor_partition *p = &s->partitions[i];
-        const struct backup_partition *source = source_of(b, p);
-        if (source != NULL && !p->is_untouched) {
-            rc = survivors_add_backup(s, p, start_of(source, p), source->end, err);
-        }
+        rc = complete(r, b, &s->partitions[i], err);
     }
     return rc;
 }

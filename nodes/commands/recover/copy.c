@@ -94,10 +94,14 @@ static int copy_folded_batch(void *data, const uint8_t *batch, size_t len, struc
 }
 
 /* A view is current when it has folded the last offset, so that one needs a record. */
-static int repeat_level(struct copy *c, struct error *err)
+static int repeat_level(struct copy *c, const struct survivor_partition *p, struct error *err)
 {
     Weir__ViewRules m = WEIR__VIEW_RULES__INIT;
     m.level = c->level;
+    if (c->recovery->n_names > 0 && p->missing > 0 && p->missing_to > p->start) {
+        m.given_up_from = MAX(p->first_missing, p->start);
+        m.given_up_to = p->missing_to;
+    }
     return append(c, VIEW_RULES_KEY, strlen(VIEW_RULES_KEY), &m.base, err);
 }
 
@@ -186,11 +190,11 @@ static int close_partition(struct copy *c, const struct survivor_partition *p, s
         return 0;
     }
     if (p->view_offset == 0) {
-        return repeat_level(c, err);
+        return repeat_level(c, p, err);
     }
     c->level = MAX(c->level, views_rules(c->recovery->views, topic, p->partition));
     int rc = topic == VIEW_PRIVATE ? recover_put_private(c->recovery, p, c->writer, err) : 0;
-    return rc == 0 ? repeat_level(c, err) : rc;
+    return rc == 0 ? repeat_level(c, p, err) : rc;
 }
 
 static int write_partition(struct copy *c, const struct survivor_partition *p, struct error *err)

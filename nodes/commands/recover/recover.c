@@ -216,7 +216,7 @@ static int choose_sources(const struct arguments *a, struct recovery *r, struct 
         return rc;
     }
     rc = backup_open(&target, &a->key, ret_backup, err);
-    return rc == 0 ? recover_use_backup(s, *ret_backup, err) : rc;
+    return rc == 0 ? recover_use_backup(r, *ret_backup, err) : rc;
 }
 
 static int plan(struct recovery *r, struct error *err)
@@ -298,6 +298,7 @@ static enum cli_exit recover(const struct arguments *a, struct survivors *s, str
     recover_close_views(&r);
     snapshot_catalog_close(&r.taken);
     remains_free(r.transactions);
+    recover_free_deletions(&r);
     backup_close(backup);
     return rv;
 }

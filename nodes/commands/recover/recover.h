@@ -15,6 +15,7 @@ struct recovery {
     const char *const *names;
     unsigned n_names;
     struct remains *transactions;
+    struct deletions *deletions;   /* a list; the partitions' filters point into it */
     struct views *views;           /* of this node; NULL: it has none that can be used */
     struct snapshot_catalog taken; /* of those views, while the log is written */
 };
@@ -35,10 +36,19 @@ int recover_choose_named(const struct recovery *r, struct error *err);
 /* Adds the partitions that must change with them. */
 void recover_choose_dependents(const struct recovery *r);
 
-/* backup.c: completes the chosen partitions. `b` outlives `s`. WEIR_ECONFIG: it is of another
+/* backup.c: completes the chosen partitions. `b` outlives `r`. WEIR_ECONFIG: it is of another
  * cluster. */
 struct backup;
-int recover_use_backup(struct survivors *s, struct backup *b, struct error *err);
+int recover_use_backup(struct recovery *r, struct backup *b, struct error *err);
+
+/* deletions.c, for compacted partitions. 1: the log may have removed tombstones that are newer than
+ * the backup. */
+int recover_may_lack_tombstones(const struct survivors *s, const struct survivor_partition *p,
+                                int64_t backup_end, int64_t backup_ms, struct error *err);
+/* After survivors_add_backup, with offsets [from, to): leaves out the values of deleted keys. */
+int recover_drop_deleted(struct recovery *r, struct survivor_partition *p, int64_t from, int64_t to,
+                         struct error *err);
+void recover_free_deletions(struct recovery *r);
 
 /* views.c: sets r->views. Without usable ones it only warns. */
 void recover_open_views(struct recovery *r);

@@ -42,6 +42,9 @@ static void print_partition(const struct survivor_partition *p)
     if (p->restored > 0) {
         printf("  RESTORED: %" PRId64 " offsets from the backup", p->restored);
     }
+    if (p->has_outdated_backup) {
+        printf("  OUTDATED: the backup is not used, because it may have keys that were deleted");
+    }
     if (p->view_offset > 0) {
         printf("  KEPT: this node's view, up to offset %" PRId64, p->view_offset);
     }

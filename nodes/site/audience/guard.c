@@ -48,6 +48,11 @@ static void refuse(const struct node *node, struct http_exchange *ex, const char
         stopped_refuse(node, ex, stop);
         return;
     }
+    if (watch_may_lack_right(node->views, channel, audience)) {
+        respond(ex, 503,
+                "{\"error\":\"unavailable\",\"message\":\"this node is building its views\"}");
+        return;
+    }
     (void)snprintf(json, sizeof(json),
                    "{\"error\":\"protected\",\"message\":\"this needs %s\",\"audience\":\"%s\","
                    "\"tier\":%" PRIu32 "%s}",

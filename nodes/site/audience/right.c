@@ -89,6 +89,28 @@ const struct view_stop *watch_stopped_fold(struct views *views, const char *chan
     return needs_right ? stop : NULL;
 }
 
+bool watch_may_lack_right(const struct views *views, const char *channel,
+                          const struct account_audience *audience)
+{
+    for (uint32_t i = 0; i < views_partitions(views, VIEW_ACCOUNTS); i++) {
+        if (views_partition_is_hidden(views, VIEW_ACCOUNTS, i)) { /* it may have the visitor */
+            return true;
+        }
+    }
+    return audience->level == AUDIENCE_SUBSCRIBERS && views_hold_key(views, VIEW_LEDGER, channel) &&
+           !views_caught_up(views, VIEW_LEDGER, channel);
+}
+
+bool watch_may_lack_live_right(struct views *views, const char *channel)
+{
+    struct account_audience own = {0};
+    struct account_audience live = {0};
+    (void)accounts_audience(views, channel, &own);
+    (void)accounts_live_audience(views, channel, &live);
+    return watch_may_lack_right(views, channel, &own) ||
+           watch_may_lack_right(views, channel, &live);
+}
+
 /* --- Subscriptions --- */
 
 /* The end of the user's time at this tier or a higher one; 0: there is none. */

@@ -57,6 +57,12 @@ bool watch_broadcast_is_protected(struct views *views, const char *channel, uint
 bool watch_admits_broadcast(const struct node *node, const char *channel, uint64_t broadcast,
                             const char *user, const char *ticket);
 
+/* True if a refusal is not final, because a view with rights to that audience is being built. */
+bool watch_may_lack_right(const struct views *views, const char *channel,
+                          const struct account_audience *audience);
+/* The same for the audiences of the channel and of WATCH_LIVE. */
+bool watch_may_lack_live_right(struct views *views, const char *channel);
+
 /* What a visitor has to show. */
 struct watch_visitor {
     const char *user;        /* is logged in, or "" */

@@ -33,8 +33,10 @@ static enum watcher_verdict ask_home(struct upstream *upstream, const char *chan
 static enum watcher_verdict read_views(const struct node *node, const char *channel,
                                        const char *ticket)
 {
-    return watch_admits_broadcast(node, channel, WATCH_LIVE, "", ticket) ? WATCHER_ADMITTED
-                                                                         : WATCHER_REFUSED;
+    if (watch_admits_broadcast(node, channel, WATCH_LIVE, "", ticket)) {
+        return WATCHER_ADMITTED;
+    }
+    return watch_may_lack_live_right(node->views, channel) ? WATCHER_UNDECIDED : WATCHER_REFUSED;
 }
 
 /* Only homes know subscriptions. What a ticket says about one is not believed: it may have been

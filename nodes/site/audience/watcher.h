@@ -13,7 +13,7 @@
 enum watcher_verdict {
     WATCHER_REFUSED,
     WATCHER_ADMITTED,
-    WATCHER_UNDECIDED /* a home is being asked: repeat the call soon */
+    WATCHER_UNDECIDED /* a home is being asked, or a view is built: repeat the call soon */
 };
 
 /* For the live broadcast of a protected channel. The ticket may be NULL or "". */

@@ -4,9 +4,10 @@ import assert from 'node:assert/strict';
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, test } from 'node:test';
+import { createCompacted, keysOf } from '../kafka/keyed.mjs';
 import { Backup } from '../lib/backup.mjs';
 import { until } from '../lib/cluster.mjs';
-import { kafkajs, kcat, startKafka } from '../lib/kafka.mjs';
+import { kafkajs, kcat, python, startKafka } from '../lib/kafka.mjs';
 import { SMALL } from '../lib/recording.mjs';
 
 let cluster, node, backup;
@@ -158,6 +159,7 @@ test('a view that is ahead of an unnoticed old copy is kept', async () => {
   await restartAfter(() => {
     for (const name of names) cpSync(pathOf(name), kept(name), { recursive: true });
   });
+  await backUp();
   await grant('fourth');
   const earlier = await ledger();
   await restartAfter(() => {
@@ -166,10 +168,108 @@ test('a view that is ahead of an unnoticed old copy is kept', async () => {
       cpSync(kept(name), pathOf(name), { recursive: true });
     }
   });
-  assert.match(await namedLoss(), /^log\/ledger-0 is an old copy/);
+  const loss = await namedLoss();
+  assert.match(loss, /^log\/ledger-0 is an old copy/);
+  const pass = await backup.attempt('run', '--once');
+  assert.match(pass.err, /ledger-0 is an old copy, and has lost the records at offsets \d+ to/);
+  assert.notEqual(pass.code, 0);
+  const produced = await attempt('log', 'produce', 'ledger', '--records=1', '--timeout=1000');
+  assert.ok(produced instanceof Error, 'the append is refused');
+  await restartAfter(() => {});
+  assert.equal(await namedLoss(), loss);
+
   await recover();
   await rebuildViews();
   assert.equal(await ledger(), earlier);
+  await backUp();
+  const { out } = await backup.attempt('list');
+  assert.match(out, /gap +before .*: the log had lost or deleted records/);
+});
+
+test('a backup does not continue a log that has given up an earlier record', async () => {
+  await backUp();
+  await restartAfter(() => {
+    damage('ledger', 'second');
+    remove('views');
+  });
+  assert.match(await recover(), /ledger-0 .*DAMAGED/);
+  const pass = await backup.attempt('run', '--once');
+  assert.match(pass.err, /ledger-0: a recovery has given up records/);
+  assert.notEqual(pass.code, 0);
+  await backup.verify();
+  backup.target += '-new';
+  await backUp();
+  await grant('fourth');
+  await backUp();
+});
+
+const writeUser = (...lines) =>
+  kcat(cluster, ['-P', '-t', 'users', '-K:', '-Z'], `${lines.join('\n')}\n`);
+const users = async () => (await keysOf(cluster, 'users')).filter((key) => !/^other/.test(key));
+
+/** `gone` shares its batch with `stays`. The backup has both. */
+async function backUpUsers() {
+  await createCompacted(cluster, 'users', 'segment.ms=100', 'max.compaction.lag.ms=100');
+  await python(
+    cluster,
+    `from confluent_kafka import Producer
+p = Producer({'bootstrap.servers': BOOTSTRAP, 'linger.ms': 60000, 'batch.num.messages': 2})
+p.list_topics('users')
+for key in ('gone', 'stays'):
+    p.produce('users', 'value', key, 0)
+p.flush()`,
+  );
+  await backUp();
+}
+
+async function removeTombstones() {
+  await cluster.cli('topic', 'configure', 'users', '--set', 'delete.retention.ms=0');
+  const isGone = async () => {
+    await writeUser(`other${Date.now()}:1`);
+    return !(await users()).includes('gone');
+  };
+  await until('the removal of the tombstone', isGone, 120_000, 500);
+}
+
+for (const [name, order] of [
+  ['has the tombstone', [backUp, removeTombstones]],
+  ['has missed the tombstone', [removeTombstones, backUp]],
+]) {
+  test(`a backup that ${name} restores no deleted key`, async () => {
+    await backUpUsers();
+    await writeUser('gone:');
+    for (const step of order) await step();
+    await restartAfter(() => damage('users', 'stays'));
+    await cluster.cli('log', 'scrub').catch(() => {});
+    assert.match(await recover(...fromBackup()), /users-0 .*RESTORED/);
+    assert.deepEqual(await users(), ['stays']);
+  });
+}
+
+test('an old copy of a compacted log keeps no key that the backup has deleted', async () => {
+  await backUpUsers();
+  const folder = folderOf('users');
+  const old = join(node.dir, 'users');
+  await restartAfter(() => cpSync(pathOf(folder), old, { recursive: true }));
+  await writeUser('gone:');
+  await removeTombstones();
+  await backUp();
+  await restartAfter(() => {
+    remove(folder);
+    cpSync(old, pathOf(folder), { recursive: true });
+  });
+  await recover(...fromBackup());
+  assert.deepEqual(await users(), ['stays']);
+});
+
+test('a backup that is older than removed tombstones is not used', async () => {
+  await backUpUsers();
+  await writeUser('gone:');
+  await removeTombstones();
+  await restartAfter(() => damage('users', 'stays'));
+  await cluster.cli('log', 'scrub').catch(() => {});
+  assert.match(await recover(...fromBackup()), /users-0 .*OUTDATED.*DAMAGED/);
+  assert.deepEqual(await users(), []);
 });
 
 test('the view of private supplies lost values and lost erasures', async () => {
@@ -227,6 +327,9 @@ test('consumers get an error at a gap, and continue after the recovery', async (
   assert.equal(await inGroup(), 'date\n');
   await restartAfter(() => damage('groups', 'packers'));
   await backUp();
+  await until('the effect of the gap', async () =>
+    /groups-0.*so its consumer groups and transactions wait/.test(await namedLoss()),
+  );
   await recover();
   await kcat(cluster, ['-P', '-t', 'orders'], 'elder\n');
   assert.equal(await inGroup(), 'elder\n');

@@ -44,6 +44,10 @@ weir_test(ban_lists SOURCES site/gate/test_ban_lists.c ../views/feed.c
   DEPS nodes/shared nodes/upstream nodes/homes store media views proto net clients/log log config
     base
   LIBS -Wl,--wrap=env_now_ns,--wrap=env_wall_ms)
+weir_test(refusals_of_watchers SOURCES site/test_refusals.c ../views/feed.c
+  DEPS nodes/shared nodes/upstream nodes/homes store media views proto net clients/log log config
+    base
+  LIBS -Wl,--wrap=http_respond,--wrap=env_wall_ms)
 weir_test(decision SOURCES site/test_decision.c
   DEPS nodes/shared store media views net clients/log proto log config base)
 weir_test(watch_ticket SOURCES site/test_watch_ticket.c

@@ -131,6 +131,7 @@ static int read_batches(struct source *s, const struct source_range *range, stru
 {
     const struct model_log *log = log_of(range);
     assert_true(has_leader(range));
+    model.now_ms += model.read_ms;
     s->lost_to =
         range->start >= log->lost_start && range->start < log->lost_end ? log->lost_end : 0;
     if (s->lost_to != 0) {

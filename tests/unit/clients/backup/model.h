@@ -53,6 +53,7 @@ struct model {
     uint64_t cluster_id;
     struct model_log logs[MODEL_TOPICS];
     struct model_recording recordings[2]; /* their ids are 1 and 2 */
+    int64_t read_ms;                      /* the time that a read of records takes */
     int64_t fetch_ms;                     /* the time that a media file takes */
     unsigned fetches;
     const char *hidden_topic;

@@ -297,6 +297,21 @@ static void loss_that_no_snapshot_covers__completes_no_pass(void **state)
     assert_int_equal(count_stored(LEDGER), 2);
 }
 
+static void loss_that_a_long_pass_has_stored__is_remembered_after_a_restart(void **state)
+{
+    (void)state;
+    append_keys(LEDGER, 2);
+    model_pass(0);
+    append_keys(LEDGER, 8);
+    lose(LEDGER, 3, 5);
+    model.read_ms = 10000; /* so the pass commits before its end */
+    assert_int_equal(model_try_pass(), WEIR_EUNAVAILABLE);
+    model_stop();
+    assert_int_equal(model_try_pass(), WEIR_EUNAVAILABLE);
+    assert_non_null(strstr(model.err.text, "ledger-0: no snapshot covers"));
+    assert_int_equal(count_stored(LEDGER), 2);
+}
+
 #define TEST_WITH(setup, test) cmocka_unit_test_setup_teardown(test, setup, model_teardown)
 
 int main(void)
@@ -310,6 +325,7 @@ int main(void)
         TEST_WITH(model_setup, loss_in_a_topic_without_snapshots__is_named_and_left_out),
         TEST_WITH(model_setup, loss_of_copied_records__takes_none_from_the_backup),
         TEST_WITH(model_setup, loss_that_no_snapshot_covers__completes_no_pass),
+        TEST_WITH(model_setup, loss_that_a_long_pass_has_stored__is_remembered_after_a_restart),
         TEST_WITH(bucket_setup, idle_site__makes_less_than_50000_uploads_a_month),
         TEST_WITH(bucket_setup, record_or_deletion_on_an_idle_site__is_stored_by_the_next_pass),
     };
