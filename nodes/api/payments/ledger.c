@@ -575,6 +575,10 @@ static void get_entries(struct api_request *req)
     if (api_hand_to_partition(req, &home_entries, VIEW_LEDGER, partition)) {
         return;
     }
+    /* A step has caught up. Otherwise a node that rebuilds its view would end the list early. */
+    if (!api_is_at_home(req) && !api_catch_up_partition(req, VIEW_LEDGER, partition)) {
+        return;
+    }
     struct api_list *list = api_list_new(req, "entries", '[', entries_step);
     if (list != NULL) {
         list->end = entries_end;
