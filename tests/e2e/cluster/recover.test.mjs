@@ -144,10 +144,12 @@ media.replicas = 3`;
   });
 
   test('a node with old data stops, and names the remedy', async () => {
-    for (let start = 0; start < 2; start++) {
+    for (const losesMark of [false, false, true]) {
+      if (losesMark) rmSync(data(n2, 'replaced'));
       n2.start();
       assert.deepEqual(await n2.exited, { code: 1, signal: null });
       assert.match(n2.logTail(40), /node_failed.*cluster recover --join/);
+      assert.equal(readFileSync(data(n2, 'replaced')).length, 0);
       writeFileSync(n2.log, '');
     }
     const media = readdirSync(data(n2, 'store'));

@@ -2,19 +2,23 @@
 // As a program, it runs the cells that its parent sends. It needs a loopback of its own, because
 // the data contains the nodes' ports.
 import { createHash } from 'node:crypto';
-import { mkdtempSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { Cluster, sleep } from '../lib/cluster.mjs';
-import { factsOf, Failure, OF_REPLICAS, WRITES } from './facts.mjs';
-import { copy, FAULTS, pathsIn } from './faults.mjs';
+import { sleep } from '../lib/cluster.mjs';
+import { allNodes } from '../lib/homes.mjs';
+import { Failure, inquiryOf } from './facts.mjs';
+import { FAULTS, pathsIn } from './faults.mjs';
 import { KINDS } from './kinds.mjs';
-import { configOf, readSite } from './site.mjs';
+import { copyOfSite, readSite, stopsOf } from './site.mjs';
 
 const LIMIT_MS = Number(process.env.WEIR_DAMAGE_LIMIT_MS ?? 90_000); // it ends a wait without end
 const PAUSE_MS = 250;
 const ROUNDS_AFTER_LOSS = 2;
 const AGAIN = 'again';
+
+/** These facts must be right also before a node is ready. Its other answers may still lag. */
+const NEVER_BEHIND = /^(ledger|orders|customers|group)|shard$/;
 
 /** Numbers in [0, 1) that follow from a text. */
 export function randomOf(text) {
@@ -27,7 +31,7 @@ function chooseTarget({ folder, seed, kind: name, fault, nodeCount }) {
   const kind = KINDS.find((row) => row.name === name);
   const random = randomOf(`${seed} ${name} ${fault} ${nodeCount}`);
   const old = join(folder, 'old/n1');
-  const stops = random() < 0.5 ? ['stopped', 'crashed'] : ['crashed', 'stopped'];
+  const stops = random() < 0.5 ? stopsOf(folder) : stopsOf(folder).reverse();
   for (const stop of stops) {
     const data = join(folder, stop, 'n1');
     const matches = pathsIn(data).filter((path) => kind.path.test(path));
@@ -40,19 +44,6 @@ function chooseTarget({ folder, seed, kind: name, fault, nodeCount }) {
   return undefined;
 }
 
-async function copyOfSite(folder, site, stop) {
-  const cluster = Object.assign(new Cluster(), { secret: site.secret, kafka: true, https: true });
-  Object.assign(cluster, { nodes: [], dir: mkdtempSync(join(folder, 'cell-')) });
-  for (const [i, ports] of site.ports.entries()) await cluster.addNode(`n${i + 1}`, 0, ports);
-  for (const node of cluster.nodes) {
-    cluster.rewrite(node, configOf(site.ports.length));
-    copy(join(folder, stop, node.name), join(node.dir, 'data'));
-  }
-  cluster.timing.VIDEO_AT_START = 1000;
-  cluster.secretOptions = cluster.clientOptions();
-  return cluster;
-}
-
 class Trial {
   wrong = new Map();
   failed = new Map(); // for good, at a node that was ready
@@ -60,14 +51,14 @@ class Trial {
 
   constructor(cluster, site) {
     Object.assign(this, { cluster, victim: cluster.nodes[0], answers: site.answers });
-    this.facts = factsOf(site.scene);
+    Object.assign(this, inquiryOf(site.scene));
   }
 
   /** Calls `step` until it returns nothing. Otherwise it returns what `step` has missed last. */
   async repeat(step) {
     for (;;) {
       const missing = await step().catch((error) => error.stdout || error.message);
-      const ended = this.cluster.nodes.find((node) => node.ended);
+      const ended = allNodes(this.cluster).find((node) => node.ended);
       if (ended) return `${ended.name} has exited: ${ended.logTail(1)}`;
       if (!missing || this.wrong.size > 0 || Date.now() > this.deadline) return missing;
       await sleep(PAUSE_MS);
@@ -101,16 +92,20 @@ class Trial {
   /** Until the node is ready, and has answered everything. */
   askAll(node, facts) {
     const questions = questionsOf(facts);
+    const early = new Map([...questionsOf(facts)].filter(([name]) => NEVER_BEHIND.test(name)));
     return this.repeat(async () => {
-      if (!(await this.isReady(node))) return `${node.name} is not ready`;
+      if (!(await this.isReady(node))) {
+        await this.ask(node, early, false);
+        return `${node.name} is not ready`;
+      }
       await this.ask(node, questions, true);
       return [...questions.values()][0]?.error;
     });
   }
 
-  /** Users of the damaged node and of a healthy one. */
+  /** Users of the damaged node, of its instances, and of a healthy node. */
   async askBoth(facts) {
-    const nodes = this.cluster.nodes.slice(0, 2);
+    const nodes = [...this.cluster.nodes.slice(0, 2), ...this.cluster.fronts];
     return (await Promise.all(nodes.map((node) => this.askAll(node, facts)))).find(Boolean);
   }
 
@@ -128,7 +123,7 @@ class Trial {
     const hasPeers = this.cluster.nodes.length > 1;
     return (
       (await this.askBoth(this.facts)) ??
-      (await this.askAll(this.victim, { ...WRITES, ...(hasPeers && OF_REPLICAS) })) ??
+      (await this.askAll(this.victim, { ...this.writes, ...(hasPeers && this.ofReplicas) })) ??
       (await this.replicasAreEqual()) ??
       [...this.failed.values()][0]
     );
@@ -173,13 +168,14 @@ async function runCell(cell) {
   const fault = FAULTS[cell.fault].inject({ ...target, data, library: cell.library }) ?? {};
   const mayLose = cell.nodeCount === 1 && !(fault.onlyAt < target.kind.headBytes);
   try {
-    victim.env = fault.env;
-    for (const node of cluster.nodes) node.start();
+    for (const node of [victim, ...cluster.fronts]) node.env = fault.env;
+    for (const node of allNodes(cluster)) node.start();
     const verdict = await judge(new Trial(cluster, site), mayLose ? target.kind.holds : undefined);
     const where = [target.stop, target.path, fault.detail].filter(Boolean).join(', ');
-    return { ...verdict, where, log: readFileSync(victim.log, 'utf8') };
+    const logs = [victim, ...cluster.fronts].map((node) => readFileSync(node.log, 'utf8'));
+    return { ...verdict, where, log: logs.join('\n') };
   } finally {
-    await Promise.all(cluster.nodes.map((node) => node.kill()));
+    await Promise.all(allNodes(cluster).map((node) => node.kill()));
     await cluster.stop();
     fault.ends?.();
   }

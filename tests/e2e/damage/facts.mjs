@@ -2,11 +2,13 @@
 // throws if it gets none. Asking changes no other fact.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { join } from 'node:path';
 import { connect } from 'node:tls';
 import { Chat } from '../lib/chat.mjs';
+import { segments } from '../lib/recording.mjs';
 import { sha256 } from '../lib/traffic.mjs';
 import { customers, groupOffset, hasTopic, orders, produceTo } from './kafka.mjs';
-import { recordsOfReplica, repeatedBatch } from './kafka.mjs';
+import { committedRecords, recordsOfReplica, repeatedBatch } from './kafka.mjs';
 
 const REQUEST_LIMIT_MS = 4000; // it is then asked again
 
@@ -56,10 +58,24 @@ async function offersTls(node) {
   return true;
 }
 
+/** The broadcast that a stop has interrupted ends, and has all video that it lists. */
+async function isWholeRecording(node, broadcast) {
+  const path = `/api/channels/eve/broadcasts/${broadcast}/timeline`;
+  assert.equal(
+    await json(node, '/api/channels/eve/broadcasts', ({ live }) => Boolean(live)),
+    false,
+  );
+  assert.equal(await json(node, path, (timeline) => Boolean(timeline.has_pending)), false);
+  for (const { path: segment, isGap } of await segments(node, `/hls/eve/vod/${broadcast}.m3u8`)) {
+    if (!isGap) await media(node, segment);
+  }
+  return true;
+}
+
 export const GRANT = { user: 'ben', channel: 'ada', tier: 1, months: 1 };
 
 /** `scene` has the tokens and paths that site.mjs has made. */
-export function factsOf(scene) {
+function factsOfSite(scene) {
   const me = (token) => (node) => json(node, '/api/me', ({ user }) => user, { token });
   const each = (name, paths, get) =>
     Object.fromEntries(paths.map((path, i) => [`${name} ${i}`, (node) => get(node, path)]));
@@ -79,6 +95,8 @@ export function factsOf(scene) {
     broadcasts: (node) => json(node, '/api/channels/ada/broadcasts', ids),
     ...each('video', scene.video, media),
     ...each('deleted video', scene.deletedVideo, isServed),
+    ...each('live video', scene.liveVideo ?? [], media),
+    ...each('interrupted broadcast', scene.interrupted ?? [], isWholeRecording),
     picture: (node) => media(node, scene.picture),
     tls: offersTls,
     orders,
@@ -90,13 +108,13 @@ export function factsOf(scene) {
 }
 
 /** The same answers, from the node's own replicas. */
-export const OF_REPLICAS = {
+const OF_REPLICAS = {
   orders: (node) => orders(node, recordsOfReplica),
   customers: (node) => customers(node, recordsOfReplica),
 };
 
 /** New records in Weir's own topics and in a created one. Each resolves with true. */
-export const WRITES = {
+const WRITES = {
   async 'account written'(node) {
     const body = { name: `new_${node.name}` };
     return [201, 409].includes((await request(node, 'POST', '/api/admin/users', { body })).status);
@@ -106,3 +124,39 @@ export const WRITES = {
     return true;
   },
 };
+
+const valuesOf = (records) => records.map(({ value }) => `${value}`).filter((v) => v !== 'tick');
+const targetsOfBackups = (node) =>
+  json(node, '/api/admin/backups', ({ backups }) => backups.map(({ target }) => target));
+
+/** Partition 1 is in the second shard. */
+const OF_RECORDS_ONLY = {
+  facts: (scene) => ({
+    'first shard': async (node) => valuesOf(await committedRecords(node, 'events', 0)),
+    'second shard': async (node) => valuesOf(await committedRecords(node, 'events', 1)),
+    // Reports may be lost until the next pass.
+    'unknown backups': async (node) =>
+      (await targetsOfBackups(node)).filter((target) => !scene.backups.includes(target)),
+  }),
+  ofReplicas: {},
+  writes: {
+    async 'second shard written'(node) {
+      await produceTo(node, 'events', [['clock', 'tick']], 1);
+      return true;
+    },
+    async 'backup reported'(node) {
+      const target = join(node.cluster.dir, 'backup');
+      await node.cluster.cli('backup', 'keygen', join(node.cluster.dir, 'key'));
+      await node.cluster.cli('backup', 'run', target, '--once');
+      assert.ok((await targetsOfBackups(node)).includes(target), 'the backup is not listed');
+      return true;
+    },
+  },
+};
+const OF_SITE = { facts: factsOfSite, ofReplicas: OF_REPLICAS, writes: WRITES };
+
+/** What to ask of a cluster: its `facts`, those `ofReplicas`, and `writes`. */
+export function inquiryOf(scene) {
+  const inquiry = scene.isRecordsOnly ? OF_RECORDS_ONLY : OF_SITE;
+  return { ...inquiry, facts: inquiry.facts(scene) };
+}

@@ -50,13 +50,17 @@ const inFile = (harm) => ({
   },
 });
 
+/** Its suffix or else its name, without numbers. */
+const typeOf = (path) => path.split(/[/.]/).at(-1).replace(/\d+/g, '');
+
 /** A file that is never rewritten has no older copy. It gets an older file of its kind. */
 function olderOf({ path, data, old, kind }) {
   const folder = path.replace(/[^/]*$/, '');
   const isOlder = (other) =>
     isFolder(other) || !readFileSync(join(old, other)).equals(readFileSync(join(data, path)));
   if (existsSync(join(old, path))) return isOlder(path) ? path : undefined;
-  const relatives = pathsIn(old).filter((other) => kind.path.test(other) && isOlder(other));
+  const isAlike = (other) => kind.path.test(other) && typeOf(other) === typeOf(path);
+  const relatives = pathsIn(old).filter((other) => isAlike(other) && isOlder(other));
   const isNear = (other) => other.startsWith(folder) || !path.startsWith('log/');
   return relatives.filter(isNear).at(-1);
 }

@@ -27,25 +27,27 @@ function succeeded(result) {
   return result;
 }
 
-async function leaderPort(node, name) {
+async function leaderPort(node, name, partition = 0) {
   const { brokers, topics } = await kafka(node.ports.kafka, 'Metadata', 9, { topics: [{ name }] });
-  const { leader_id: id } = succeeded(succeeded(topics[0]).partitions[0]);
+  const { leader_id: id } = succeeded(
+    succeeded(topics[0]).partitions.find((one) => one.partition_index === partition),
+  );
   return brokers.find((broker) => broker.node_id === id).port;
 }
 
-async function startOffset(port, name) {
-  const partitions = [{ partition_index: 0, timestamp: EARLIEST }];
+async function startOffset(port, name, partition) {
+  const partitions = [{ partition_index: partition, timestamp: EARLIEST }];
   const body = { replica_id: -1, isolation_level: 1, topics: [{ name, partitions }] };
   return succeeded((await kafka(port, 'ListOffsets', 7, body)).topics[0].partitions[0]).offset;
 }
 
 /** The records that a consumer with read_committed gets, from the log's start. */
-async function committedRecords(node, topic) {
-  const port = await leaderPort(node, topic);
+export async function committedRecords(node, topic, partition = 0) {
+  const port = await leaderPort(node, topic, partition);
   const records = [];
   const aborting = new Set();
-  for (let offset = await startOffset(port, topic); ;) {
-    const partitions = [{ partition: 0, fetch_offset: offset, partition_max_bytes: 1 << 22 }];
+  for (let offset = await startOffset(port, topic, partition); ;) {
+    const partitions = [{ partition, fetch_offset: offset, partition_max_bytes: 1 << 22 }];
     const body = { isolation_level: 1, topics: [{ topic, partitions }] };
     const result = succeeded((await kafka(port, 'Fetch', 12, body)).responses[0].partitions[0]);
     if (offset >= result.last_stable_offset) {
@@ -126,13 +128,13 @@ export async function batchOf(pairs, options = {}) {
   return batch.buffer;
 }
 
-export function produceRequest(name, records) {
-  const topics = [{ name, partition_data: [{ index: 0, records }] }];
+export function produceRequest(name, records, index = 0) {
+  const topics = [{ name, partition_data: [{ index, records }] }];
   return { acks: -1, timeout_ms: REQUEST_LIMIT_MS, topic_data: topics };
 }
 
-export async function produceTo(node, topic, pairs) {
-  const body = produceRequest(topic, await batchOf(pairs));
-  const response = await kafka(await leaderPort(node, topic), 'Produce', 9, body);
+export async function produceTo(node, topic, pairs, partition = 0) {
+  const body = produceRequest(topic, await batchOf(pairs), partition);
+  const response = await kafka(await leaderPort(node, topic, partition), 'Produce', 9, body);
   succeeded(response.responses[0].partition_responses[0]);
 }

@@ -6,9 +6,10 @@
 // `headBytes` at its start hold no records, so damage in them may lose nothing.
 // `documented` is its name in docs/internals/storage.md.
 // `needsPeers` limits it to three nodes.
-// `absent` says why the tested site has no such file, so that the row has no cells.
+// `site` names the prepared site that has it (site.mjs). Without it, the main one has.
+// `absent` says why the row has no cells.
 
-const SITE = /./; // most requests need `accounts` or `meta`
+const SITE = /./;
 const VIDEO = /^(video|picture)/;
 const PACK_HEAD_BYTES = 135_168;
 
@@ -20,10 +21,10 @@ const TOPICS = {
   'orders@\\d+': /^orders/,
   'customers@\\d+': /^customers/,
   ledger: /^ledger/,
-  accounts: SITE,
-  private: SITE,
-  chat: SITE,
-  lifecycle: SITE,
+  accounts: /account$|^(watch|ledger key|chat|broadcasts|picture)|video/,
+  private: /account$|^(watch|picture)/,
+  chat: /^chat/,
+  lifecycle: /^(watch|broadcasts)|video/,
   groups: /^group/,
   meta: SITE,
   'weir.snapshots': SITE,
@@ -63,7 +64,7 @@ const ofStore = (name, pattern, headBytes) => ({
   holds: VIDEO,
   documented: 'store/',
 });
-const absent = (name, reason) => ({ name, documented: name, absent: reason });
+const onSite = (site, rows) => rows.map((row) => ({ ...row, site }));
 
 export const KINDS = [
   // A single node can't detect that all of its folder is empty or older.
@@ -114,18 +115,54 @@ export const KINDS = [
   ofStore('pack of thumbnails', '.*\\.jpg\\.pack', PACK_HEAD_BYTES),
   ofStore('picture', 'a-.*'),
 
-  absent('homes', 'only a cluster with front nodes has it'),
-  absent('backup-reports', 'only a records-only cluster has it'),
-  absent('backlog/', 'it needs a stop while the disk hangs'),
-  absent('restored', 'only a restored node has it, and it is text for people'),
-  absent('replaced', 'only a node that must not run has it'),
-  absent('votes-K/', 'it is `votes/` of a further shard'),
-  absent('instance-K/', 'it is the data folder of a further process'),
-  absent('founding/', 'it exists only during a restore'),
-  absent('founded/', 'it exists only during a restore'),
-  absent('views-events/', 'it exists only during a temporary fold'),
-  absent('log/discarded.*/', 'it exists only while a replica is deleted'),
-];
+  ...onSite('leftovers', [
+    file('restored', /^restored$/),
+    file('founding/', /^founding\/$/),
+    { name: 'file of founding/', path: /^founding\/.*[^/]$/ },
+    file('views-events/', /^views-events\/$/),
+    { name: 'file of views-events/', path: /^views-events\/.*[^/]$/ },
+    file('log/discarded.*/', /^log\/discarded\.[^/]+\/$/),
+    { name: 'file of log/discarded.*/', path: /^log\/discarded\..*[^/]$/ },
+  ]),
+  ...onSite('founded', [
+    file('founded/', /^founded\/$/, { needsPeers: true }), // it replaces the data folder
+    { name: 'file of founded/', path: /^founded\/(?!.*\.log$).*[^/]$/ },
+    {
+      name: 'segment of founded/',
+      path: /^founded\/.*\.log$/,
+      pick: (paths) => paths.filter((path) => path.includes('/orders@')),
+      holds: /^orders/,
+      headBytes: 4096,
+    },
+  ]),
+  ...onSite('live', [
+    file('backlog/', /^backlog\/$/, { holds: /^live video/ }),
+    { name: 'file of backlog/', path: /^backlog\/video$/, holds: /^live video/ },
+  ]),
+  ...onSite('divided', [
+    file('homes', /^homes$/),
+    file('instance-K/', /^instance-1\/$/),
+    { name: 'homes of an instance', path: /^instance-\d+\/homes$/ },
+    { name: 'file of an instance', path: /^instance-\d+\/(?!store\/|views\/|homes$).*[^/]$/ },
+    { name: 'views of an instance', path: /^instance-\d+\/views\/.*[^/]$/ },
+  ]),
+  ...onSite('records', [
+    file('backup-reports', /^backup-reports$/),
+    {
+      name: 'segment of a further shard',
+      path: /^log\/events@.*\.log$/,
+      pick: newest,
+      holds: /^second shard/,
+      headBytes: 4096,
+    },
+    file('votes-K/', /^votes-1\/$/),
+    { name: 'first file of votes-K/', path: /^votes-1\/votes\.0$/ },
+    { name: 'second file of votes-K/', path: /^votes-1\/votes\.1$/ },
+  ]),
+
+  // It is empty, so it can only be missing.
+  { name: 'replaced', documented: 'replaced', absent: 'cluster/recover.test.mjs removes it' },
+].map((kind) => ({ site: 'main', ...kind }));
 
 /** The rows that have cells on a site of that size. */
 export const kindsOn = (nodeCount) =>

@@ -1,12 +1,12 @@
 // Runs cells of the matrix of damaged files, several at once, and counts their outcomes.
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { top } from '../lib/cluster.mjs';
 import { FAULTS } from './faults.mjs';
 import { kindsOn } from './kinds.mjs';
-import { makeSite } from './site.mjs';
+import { MAKERS } from './site.mjs';
 
 const HERE = join(top, 'tests/e2e/damage');
 export const NODE_COUNTS = [1, 3];
@@ -27,21 +27,33 @@ export const ALL_CELLS = NODE_COUNTS.flatMap((nodeCount) =>
     Object.keys(FAULTS).map((fault) => ({
       name: `${kind.name}: ${fault}: ${nodeCount === 1 ? 'one node' : 'three nodes'}`,
       kind: kind.name,
+      site: kind.site,
       fault,
       nodeCount,
     })),
   ),
 );
 
-export const siteIn = (folder, nodeCount) => join(folder, `site-${nodeCount}`);
+export const siteIn = (folder, { site, nodeCount }) => join(folder, `${site}-${nodeCount}`);
 
-/** Makes the sites that the folder lacks. */
-export async function prepare(folder) {
+async function makeSites(folder, cells, nodeCount) {
+  const needed = cells.filter((cell) => cell.nodeCount === nodeCount).map((cell) => cell.site);
+  if (needed.some((site) => site !== 'records')) needed.push('main');
+  for (const [site, make] of Object.entries(MAKERS)) {
+    const own = siteIn(folder, { site, nodeCount });
+    if (!needed.includes(site) || existsSync(join(own, 'site.json'))) continue;
+    rmSync(own, { recursive: true, force: true });
+    mkdirSync(own);
+    await make(own, nodeCount, siteIn(folder, { site: 'main', nodeCount }));
+  }
+}
+
+/** Makes the sites of these cells, unless the folder has them. */
+export async function prepare(folder, cells) {
   mkdirSync(folder, { recursive: true });
   const files = ['-o', join(folder, 'bad_sector.so'), join(HERE, 'bad_sector.c')];
   execFileSync('cc', ['-D_GNU_SOURCE', '-shared', '-fPIC', ...files]);
-  const missing = NODE_COUNTS.filter((n) => !existsSync(join(siteIn(folder, n), 'site.json')));
-  const results = await Promise.allSettled(missing.map((n) => makeSite(siteIn(folder, n), n)));
+  const results = await Promise.allSettled(NODE_COUNTS.map((n) => makeSites(folder, cells, n)));
   for (const { reason } of results) if (reason) throw reason;
 }
 
@@ -63,7 +75,7 @@ export async function runCells(folder, cells, { seed, workers, logs, onResult = 
     const worker = startWorker();
     const exited = once(worker, 'exit').then(() => []);
     for (let cell; (cell = waiting.shift());) {
-      worker.send({ ...cell, seed, library, folder: siteIn(folder, cell.nodeCount) });
+      worker.send({ ...cell, seed, library, folder: siteIn(folder, cell) });
       const [reply] = await Promise.race([once(worker, 'message'), exited]);
       if (!reply) throw new Error(`the process of a cell has ended: ${cell.name}`);
       const { log, ...result } = { ...cell, ...reply };

@@ -11,6 +11,7 @@ import { randomOf } from './cell.mjs';
 import { isFolder, pathsIn } from './faults.mjs';
 import { KINDS, kindsOn } from './kinds.mjs';
 import { ALL_CELLS, describe, isBad, NODE_COUNTS, prepare, runCells, siteIn } from './matrix.mjs';
+import { MAKERS, stopsOf } from './site.mjs';
 
 const SAMPLE_CELLS = 60;
 const WORKERS = 3;
@@ -18,15 +19,19 @@ const WORKERS = 3;
 let folder;
 before(async () => {
   folder = mkdtempSync(join(process.env.WEIR_E2E_DIR ?? tmpdir(), 'weir-damage-'));
-  await prepare(folder);
+  await prepare(folder, ALL_CELLS);
 });
 after(() => rmSync(folder, { recursive: true, force: true }));
 
-const pathsOf = (nodeCount) =>
-  ['stopped', 'crashed'].flatMap((stop) => pathsIn(join(siteIn(folder, nodeCount), stop, 'n1')));
+function pathsOf(site, nodeCount) {
+  const own = siteIn(folder, { site, nodeCount });
+  return stopsOf(own).flatMap((stop) => pathsIn(join(own, stop, 'n1')));
+}
 
 test('every file of a data folder has a row', () => {
-  const files = NODE_COUNTS.flatMap(pathsOf).filter((path) => !isFolder(path));
+  const files = Object.keys(MAKERS)
+    .flatMap((site) => NODE_COUNTS.flatMap((nodeCount) => pathsOf(site, nodeCount)))
+    .filter((path) => !isFolder(path));
   const hasRow = (path) => KINDS.some((kind) => kind.path?.test(path));
   assert.deepEqual(
     files.filter((path) => !hasRow(path)),
@@ -46,11 +51,10 @@ test('every file of docs/internals/storage.md has a row', () => {
   );
 });
 
-test('both sites have a file for every row', () => {
+test('the sites have a file for every row', () => {
   for (const nodeCount of NODE_COUNTS) {
-    const paths = pathsOf(nodeCount);
-    const isMissing = ({ path, pick = (matches) => matches }) =>
-      pick([...new Set(paths.filter((one) => path.test(one)))]).length === 0;
+    const isMissing = ({ site, path, pick = (matches) => matches }) =>
+      pick([...new Set(pathsOf(site, nodeCount).filter((one) => path.test(one)))]).length === 0;
     assert.deepEqual(
       kindsOn(nodeCount)
         .filter(isMissing)

@@ -19,10 +19,12 @@ const logs = join(top, 'build/test-logs/damage');
 mkdirSync(logs, { recursive: true });
 const folder = values.sites ?? mkdtempSync(join(process.env.WEIR_E2E_DIR ?? tmpdir(), 'weir-'));
 try {
-  await prepare(folder);
+  await prepare(folder, cells);
   const onResult = (result) => console.log(describe(result));
   const results = await runCells(folder, cells, { seed, workers: Number(workers), logs, onResult });
   console.log(`\n${tableOf(results)}`);
+  const unfit = cells.filter((cell) => !results.some(({ name }) => name === cell.name));
+  console.log(`\nIn ${unfit.length} cells, no file can have the fault, like a folder's bit.`);
   if (results.some(isBad)) {
     console.log(`\nThe logs of the damaged nodes are in ${logs}.`);
     process.exitCode = 1;

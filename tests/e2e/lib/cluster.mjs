@@ -126,7 +126,8 @@ class Node {
     const [program, ...args] = [...(this.machine?.wrapper ?? []), this.program ?? weir];
     const keepsDeadlines = this.cluster.defaultDeadlines || (this.program ?? weir) !== weir;
     const timing = (keepsDeadlines ? withTiming : longerDeadlines)(this.cluster.timing);
-    this.process = spawn(program, [...args, 'node', '--config', this.config], {
+    args.push('node', '--config', this.config, ...(this.flags ?? []));
+    this.process = spawn(program, args, {
       stdio: ['ignore', out, out],
       env: { ...process.env, ...timing, ...this.machine?.env, ...this.env },
     });
