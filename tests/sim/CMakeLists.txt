@@ -24,6 +24,8 @@ add_test(NAME sim_trim COMMAND sim --seeds 1..4 --trim)
 add_test(NAME sim_idle COMMAND sim --seeds 1..4 --idle)
 add_test(NAME sim_disks COMMAND sim --seeds 1..8 --disks)
 add_test(NAME sim_disks_one_node COMMAND sim --seeds 1..20 --disks --nodes 1)
+set_tests_properties(sim_disks sim_disks_one_node PROPERTIES
+  FAIL_REGULAR_EXPRESSION " 0 (failed reads|older copies|deleted topics)")
 add_test(NAME sim_transactions COMMAND sim --seeds 1..6 --transactions)
 add_test(NAME sim_transactions_small_limits COMMAND sim_faults --seeds 268..271 --transactions)
 add_test(NAME sim_homes COMMAND sim --seed 1 --fronts 100)

@@ -120,7 +120,7 @@ static void add(struct totals *t, const struct report *r)
     t->sum.count.commits += r->count.commits;
     t->sum.count.aborts += r->count.aborts;
     t->sum.count.parts += r->count.parts;
-    t->sum.count.bad_sectors += r->count.bad_sectors;
+    t->sum.count.failed_reads += r->count.failed_reads;
     t->sum.count.old_copies += r->count.old_copies;
     t->sum.count.deleted_topics += r->count.deleted_topics;
 }

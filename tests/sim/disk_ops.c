@@ -244,6 +244,7 @@ static int read_now(struct env_file *file, void *buf, size_t n, uint64_t offset,
     size_t left = offset < c->size ? c->size - offset : 0;
     n = n < left ? n : left;
     if (n > 0 && !sim.inspecting && !inode_is_readable(file_of(file)->inode, offset, n)) {
+        sim.count.failed_reads++;
         return WEIR_EIO;
     }
     if (n > 0) {

@@ -99,7 +99,6 @@ static void spoil(struct machine *m)
     if (path != NULL) {
         struct inode *inode = disk_find(&m->disk, path);
         inode_spoil(inode);
-        sim.count.bad_sectors++;
         sim_say("%s: the block before byte %llu can't be read", path,
                 (unsigned long long)inode->bad_end);
     }

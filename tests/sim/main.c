@@ -233,9 +233,9 @@ static void say_mean(const struct sim_options *o, const struct sim_counts *sum, 
            sum->consumed / n_runs, sum->crashes / n_runs, sum->elections / n_runs,
            sum->sleeps / n_runs);
     if (o->disks) {
-        printf("in all: %" PRIu64 " bad sectors, %" PRIu64 " older copies, %" PRIu64
+        printf("in all: %" PRIu64 " failed reads, %" PRIu64 " older copies, %" PRIu64
                " deleted topics\n",
-               sum->bad_sectors, sum->old_copies, sum->deleted_topics);
+               sum->failed_reads, sum->old_copies, sum->deleted_topics);
     }
     if (o->transactions) {
         printf("a run: %" PRIu64 " transactions committed, %" PRIu64 " aborted\n",

@@ -193,7 +193,7 @@ struct sim_options {
 
 struct sim_counts {
     uint64_t events, acked, unknown, refused, committed, consumed, crashes, elections, rolls,
-        resets, sleeps, commits, aborts, parts, bad_sectors, old_copies, deleted_topics;
+        resets, sleeps, commits, aborts, parts, failed_reads, old_copies, deleted_topics;
 };
 
 struct sim {

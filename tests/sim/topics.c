@@ -21,8 +21,9 @@
 enum action { ACTION_CREATE = 1, ACTION_DELETE = 5 };
 
 struct record {
-    uint32_t number; /* of the topic that has committed it last; 0: none */
-    int64_t offset;
+    uint32_t number;      /* of the topic that has committed it last; 0: none */
+    int64_t offset;       /* also from the acknowledgement */
+    uint32_t sent_number; /* of the newest topic when it was sent */
     bool is_acked;
 };
 
@@ -51,6 +52,9 @@ static void on_produced(struct weir_produce *produce, int status)
         sim_violate(SIM_LOST, TOPIC ": record %" PRIu64 " is not at its offset %" PRId64,
                     request->id, produce->offset);
     }
+    if (status == 0) {
+        record->offset = produce->offset;
+    }
     free(request);
 }
 
@@ -59,6 +63,7 @@ static void produce(struct weir_client *client)
     struct request *request = sim_alloc(sizeof(*request));
     request->produce.data = request;
     request->id = n_records++;
+    records[request->id].sent_number = last_number;
     if (weir_produce(client, TOPIC, 0, NULL, 0, &request->id, sizeof(request->id),
                      &request->produce, on_produced) != 0) {
         free(request);
@@ -103,6 +108,9 @@ static void check_record(const struct reading *reading, uint64_t id, int64_t off
     if (record->number == number || (record->is_acked && record->number != 0)) {
         sim_violate(record->number == number ? SIM_DOUBLED : SIM_REVIVED,
                     TOPIC "@%u has record %" PRIu64 " of " TOPIC "@%u", number, id, record->number);
+    }
+    if (record->is_acked && record->offset != offset) {
+        sim_violate(SIM_LOST, TOPIC "@%u has record %" PRIu64 " at another offset", number, id);
     }
     end_of[number] = offset + 1;
     if (number > record->number) {
@@ -183,12 +191,13 @@ static int is_deleted_folder(void *data, const char *name)
 }
 
 /* A topic that is created while a node is down begins with two voters. If the victim forgets its
- * promises before the third is added, no majority is left (docs/internals/consensus.md). */
+ * promises before the third is added, no majority is left (docs/internals/consensus.md). The other
+ * voter can't go on alone: the victim may have added the third, and committed records with it. */
 static bool has_lost_one_of_two(const struct replica *r)
 {
     struct group_member members[GROUP_VOTERS_MAX];
     const struct replica *victims = open_replica(sim.machines[sim.victim].process);
-    if (r == NULL || victims == NULL || r == victims || !group_recovering(victims->group)) {
+    if (victims == NULL || r == victims || !group_recovering(victims->group)) {
         return false;
     }
     const unsigned n = group_members(r->group, members, GROUP_VOTERS_MAX);
@@ -201,6 +210,18 @@ static bool has_lost_one_of_two(const struct replica *r)
     return n_voters == 2 && is_victim_voter;
 }
 
+/* A crash can hide a commit from check_replica, but not for the topic that stays. */
+static bool lacks_acked_record(uint32_t number)
+{
+    for (uint64_t id = 0; id < n_records; id++) {
+        const struct record *record = &records[id];
+        if (record->is_acked && record->sent_number == number && record->number == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 const char *topics_missing(void)
 {
     static char text[128];
@@ -211,7 +232,9 @@ const char *topics_missing(void)
     const struct created_slot *slot = created_named(&cluster->created, TOPIC);
     uint32_t number = slot != NULL ? slot->number : 0;
     unsigned n_complete = 0;
-    bool lacks_majority = false;
+    bool has_lost_voter = false;
+    bool has_leader = false;
+    bool has_all_records = false;
     for (unsigned i = 1; i <= sim.n_nodes; i++) {
         const struct cluster_node *member = cluster_node(cluster, i);
         char dir[32];
@@ -224,11 +247,21 @@ const char *topics_missing(void)
             return text;
         }
         const struct replica *r = open_replica(sim.machines[i].process);
-        lacks_majority |= has_lost_one_of_two(r);
-        n_complete += r != NULL && r->group->phase == GROUP_UP && !group_recovering(r->group) &&
+        if (r == NULL || r->topic->number != number) {
+            continue;
+        }
+        has_lost_voter |= has_lost_one_of_two(r);
+        has_leader |= group_is_leader(r->group);
+        has_all_records |= partition_end_offset(r->group->partition).v >= end_of[number];
+        n_complete += r->group->phase == GROUP_UP && !group_recovering(r->group) &&
                       partition_high_watermark(r->group->partition).v == end_of[number];
     }
     const unsigned n_needed = sim.n_nodes == 1 ? 1 : 3;
-    const bool is_complete = number == 0 || n_complete >= n_needed || lacks_majority;
-    return !is_complete ? "the created topic lacks a replica" : NULL;
+    if (number == 0 || (has_lost_voter && !has_leader && has_all_records)) {
+        return NULL;
+    }
+    if (n_complete < n_needed) {
+        return "the created topic lacks a replica";
+    }
+    return lacks_acked_record(number) ? "the created topic lacks an acknowledged record" : NULL;
 }
