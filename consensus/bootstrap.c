@@ -225,7 +225,8 @@ int group_recover(struct group *g, struct error *err)
     if (g->phase == GROUP_FAILED || g->phase == GROUP_CLOSING || g->leaving) {
         return error_set(err, WEIR_EUNAVAILABLE, "group %u is down", g->options.id);
     }
-    g->recovering = g->is_old_copy = true;
+    partition_reject(g->partition, LOG_OLD_COPY);
+    g->recovering = true;
     int rv = storage_save_mark(g, g->term, g->vote, err);
     if (rv != 0) {
         return rv;
@@ -260,16 +261,16 @@ static uint8_t target_role_of(enum group_role role)
 }
 
 /* An old log may have records whose tombstones and markers the others have removed. It stays until
- * the welcome, because without a leader it may be the best copy for a recovery. The reason for an
- * earlier run's mark is unknown. */
+ * the welcome, because without a leader it may be the best copy for a recovery. Older programs
+ * store no reason with their mark. */
 static int drop_old_log(struct group *g, struct error *err)
 {
     static const struct partition_begin nothing = {.first_index = {1}};
     const bool may_be_old = g->options.compact && !partition_opened_with_all_entries(g->partition);
-    if (storage_last(g) == 0 || !(g->is_old_copy || may_be_old) || fault_on("old_log_kept")) {
+    const bool is_rejected = partition_rejection(g->partition) != LOG_NOT_REJECTED;
+    if (storage_last(g) == 0 || !(is_rejected || may_be_old) || fault_on("old_log_kept")) {
         return 0;
     }
-    g->is_old_copy = false;
     g->recovering = true;
     int rv = storage_save_mark(g, g->term, g->vote, err);
     if (rv == 0) {

@@ -290,7 +290,6 @@ struct group {
      * nor campaigns (bootstrap.h). */
     bool recovering;
     bool opened_alone;    /* its log, or an empty one's founders, named no other server */
-    bool is_old_copy;     /* its log is from an earlier time, and is dropped at the welcome */
     bool lost_only_votes; /* it became amnesiac at this opening, with all its entries */
     /* Also in the metadata: the group's commit index when this log was empty, so every entry here
      * was received later (retain.c). 0: unknown. */

@@ -55,7 +55,8 @@ static int check_progress(struct group *g, bool was_amnesiac, struct error *err)
     }
     damage_count(DAMAGED_LOG);
     log_error("raft_old_copy", "dir=" LOG_Q " last=%llu", g->dir, (unsigned long long)last);
-    g->recovering = g->is_old_copy = true;
+    partition_reject(g->partition, LOG_OLD_COPY);
+    g->recovering = true;
     g->lost_only_votes = false;
     return storage_save_meta(g, err);
 }

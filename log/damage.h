@@ -90,6 +90,17 @@ int partition_check(struct partition *p, struct log_index first, uint64_t bytes_
 int partition_repair(struct partition *p, struct log_index first, const struct log_entry *entries,
                      unsigned n, struct error *err);
 
+/* Why a whole log must be replaced, although it can be read. */
+enum log_rejection {
+    LOG_NOT_REJECTED,
+    LOG_OLD_COPY,
+    LOG_OUTVOTED, /* partition_reset moves its segments to DAMAGED_DIR: the majority can be wrong */
+};
+/* Follow it with a partition_set_meta that has `recovering`, which stores it. It ends with that
+ * flag, or with partition_reset. LOG_OLD_COPY does not replace LOG_OUTVOTED. */
+void partition_reject(struct partition *p, enum log_rejection reason);
+enum log_rejection partition_rejection(const struct partition *p);
+
 /* Counts partition_reset since the opening. When it changes, a fold of a compacted log must start
  * again: the new log may lack the tombstones of records that were folded. */
 uint32_t partition_resets(const struct partition *p);

@@ -21,9 +21,9 @@ uint64_t meta_position(uint64_t counter)
     return counter % 2 * META_SLOT_SIZE;
 }
 
-static bool has_room_for_start(uint32_t config_len)
+static bool has_room_at(uint32_t at, uint32_t config_len)
 {
-    return META_HEADER_SIZE + config_len <= META_START_OFFSET_AT;
+    return META_HEADER_SIZE + config_len <= at;
 }
 
 /* A number behind the part that the slot's checksum covers. 0 is not stored. */
@@ -59,7 +59,10 @@ void meta_encode(const struct meta *meta, uint8_t slot[META_SLOT_SIZE])
     store_le32(slot + 68, flags);
     memcpy(slot + META_HEADER_SIZE, meta->config, meta->config_len);
     store_le32(slot + 8, crc32c(0, slot + 12, META_HEADER_SIZE - 12 + meta->config_len));
-    if (has_room_for_start(meta->config_len)) {
+    if (has_room_at(META_REJECTION_AT, meta->config_len)) {
+        store_extra(slot + META_REJECTION_AT, meta->rejection);
+    }
+    if (has_room_at(META_START_OFFSET_AT, meta->config_len)) {
         store_extra(slot + META_START_OFFSET_AT, (uint64_t)meta->start_offset.v);
     }
     store_extra(slot + META_STARTED_AT, meta->started_index.v);
@@ -88,7 +91,11 @@ bool meta_decode(const uint8_t slot[META_SLOT_SIZE], struct meta *ret_meta)
         .config_len = n,
     };
     memcpy(ret_meta->config, slot + META_HEADER_SIZE, n);
-    if (has_room_for_start(n)) {
+    if (has_room_at(META_REJECTION_AT, n)) {
+        const uint64_t rejection = load_extra(slot + META_REJECTION_AT);
+        ret_meta->rejection = rejection <= META_REJECTION_MAX ? (uint8_t)rejection : 0;
+    }
+    if (has_room_at(META_START_OFFSET_AT, n)) {
         ret_meta->start_offset = LOG_OFFSET(load_extra(slot + META_START_OFFSET_AT));
     }
     ret_meta->started_index = LOG_INDEX(load_extra(slot + META_STARTED_AT));

@@ -16,12 +16,15 @@
  *   64  4  length of the configuration, n
  *   68  4  flags; bit 0: recovering; 1: term and vote are in the vote log; 2 and 3: target role
  *   72  n  configuration
+ * 4048  8  while recovering, why the log is rejected: 0 it is not; 1 an old copy; 2 outvoted. Only
+ *          if n leaves room for it.
+ * 4056  4  crc32c of bytes 4048..4055
  * 4064  8  the start offset that `begin` had reached; 0: unknown. Only if n leaves room for it.
  * 4072  4  crc32c of bytes 4064..4071
  * 4080  8  the log was empty when its group had committed up to this entry; 0: unknown
  * 4088  4  crc32c of bytes 4080..4087
  *
- * Older programs ignore the last four fields and write zeros there.
+ * Older programs ignore the last six fields and write zeros there.
  *
  * With bit 1, term and vote are only a lower bound; the current ones are in consensus/vote_log.h.
  *
@@ -52,11 +55,13 @@
 #define META_SLOT_SIZE       4096
 #define META_FILE_SIZE       (2 * META_SLOT_SIZE)
 #define META_HEADER_SIZE     72
+#define META_REJECTION_AT    4048
 #define META_START_OFFSET_AT 4064
 #define META_STARTED_AT      4080
 #define META_CONFIG_MAX      (META_STARTED_AT - META_HEADER_SIZE)
 #define MARK_SIZE            40
 #define META_TARGET_ROLE_MAX 3
+#define META_REJECTION_MAX   2
 
 struct meta {
     uint64_t counter;
@@ -67,6 +72,7 @@ struct meta {
     struct log_index snapshot_config_index;
     bool recovering, votes_shared;
     uint8_t target_role; /* 0..META_TARGET_ROLE_MAX */
+    uint8_t rejection;   /* 0..META_REJECTION_MAX: enum log_rejection of log/damage.h */
     struct log_index started_index;
     struct log_offset start_offset;
     uint32_t config_len;

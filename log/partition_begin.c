@@ -147,6 +147,9 @@ int begin_finish_reset(struct partition *p, struct error *err)
     /* The mark must not claim entries that will be gone. */
     struct mark mark = {.meta_counter = p->mark.meta_counter};
     assert(p->begin.resetting);
+    if (partition_rejection(p) == LOG_OUTVOTED) {
+        salvage_keep_segments(p);
+    }
     int rc = mark_write_now(p, &mark, err);
     rc = rc == 0 ? remove_overlapping(p, err) : rc;
     rc = rc == 0 ? env_dir_sync(p->env, p->dir, err) : rc;
@@ -154,6 +157,7 @@ int begin_finish_reset(struct partition *p, struct error *err)
     if (rc == 0) {
         struct meta meta = p->meta;
         meta.counter++;
+        meta.rejection = LOG_NOT_REJECTED;
         meta.start_offset = p->begin.start_offset;
         meta.snapshot_index = LOG_INDEX(p->begin.first_index.v - 1);
         meta.snapshot_term = p->begin.prev_term;
@@ -260,6 +264,7 @@ int partition_reset(struct partition *p, const struct partition_begin *to, const
     memcpy(begin.config, config, config_len);
     log_warn("log_reset", "dir=" LOG_Q " had=%" PRIu64 "..%" PRIu64 " first=%" PRIu64, p->dir,
              partition_first_index(p).v, last_index_of(p), begin.first_index.v);
+    const bool had_no_entries = p->n_leftovers == 0 && last_index_of(p) < p->begin.first_index.v;
     struct error why;
     int rc = begin_store(p, &begin, &why);
     if (rc == 0) {
@@ -275,6 +280,10 @@ int partition_reset(struct partition *p, const struct partition_begin *to, const
     if (rc != 0) {
         partition_fail(p, rc, why.text);
         return error_set(err, rc, "%s: reset: %s", p->dir, why.text);
+    }
+    /* A refill may reset the empty log again. Retention would remove the salvaged copies too. */
+    if (had_no_entries && p->has_salvaged_copies) {
+        (void)begin_remove_leftovers(p, NULL);
     }
     retention_later(p);
     return 0;

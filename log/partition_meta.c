@@ -101,6 +101,7 @@ int meta_of(const struct partition *p, const struct partition_meta *meta, struct
         .recovering = meta->recovering,
         .votes_shared = meta->votes_shared,
         .target_role = meta->target_role,
+        .rejection = meta->recovering ? p->meta.rejection : 0,
         .started_index = meta->started_index,
         .config_len = meta->snapshot_config_len,
     };

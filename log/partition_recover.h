@@ -29,5 +29,7 @@ int partition_create_first(struct partition *p, struct error *err);
 int partition_salvage(struct partition *p, const struct recovery *rec, struct error *err);
 /* Removes the copies that are older than a day. */
 void salvage_remove_old_copies(struct partition *p);
+/* Moves all segment files to DAMAGED_DIR. A failure is only logged. */
+void salvage_keep_segments(struct partition *p);
 
 #endif

@@ -139,15 +139,21 @@ static int move_unusable(struct partition *p, uint64_t from, struct error *err)
     return rc;
 }
 
-int partition_salvage(struct partition *p, const struct recovery *rec, struct error *err)
+static int make_folder(struct partition *p, struct error *err)
 {
     char dir[sizeof(p->path)];
     memcpy(dir, partition_path(p, DAMAGED_DIR), sizeof(dir));
-    int rc = env_dir_make(p->env, dir, err);
+    const int rc = env_dir_make(p->env, dir, err);
+    p->has_salvaged_copies |= rc == 0;
+    return rc;
+}
+
+int partition_salvage(struct partition *p, const struct recovery *rec, struct error *err)
+{
+    int rc = make_folder(p, err);
     if (rc != 0) {
         return rc;
     }
-    p->has_salvaged_copies = true;
     if (rec->lost_meta) {
         keep_copy(p, "meta", p->meta_file);
     }
@@ -178,6 +184,49 @@ int partition_salvage(struct partition *p, const struct recovery *rec, struct er
 bool partition_opened_with_all_entries(const struct partition *p)
 {
     return p->has_all_entries;
+}
+
+/* --- Rejected logs --- */
+
+void partition_reject(struct partition *p, enum log_rejection reason)
+{
+    if (reason > partition_rejection(p)) {
+        p->meta.rejection = (uint8_t)reason;
+    }
+}
+
+enum log_rejection partition_rejection(const struct partition *p)
+{
+    return (enum log_rejection)p->meta.rejection;
+}
+
+/* The log is being reset, so the order does not matter, and one sync is enough. */
+static int move_segments(struct partition *p, struct error *err)
+{
+    struct unusable u = {0};
+    int rc = make_folder(p, err);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = env_dir_list(p->env, p->dir, on_unusable, &u, err);
+    for (unsigned i = 0; rc == 0 && i < u.n; i++) {
+        char to[sizeof(p->path) + 64];
+        damaged_path(p, u.names[i], to, sizeof(to));
+        rc = env_rename(p->env, partition_path(p, u.names[i]), to, err);
+    }
+    free(u.names);
+    if (rc != 0) {
+        return rc;
+    }
+    return env_dir_sync(p->env, partition_path(p, DAMAGED_DIR), err);
+}
+
+void salvage_keep_segments(struct partition *p)
+{
+    struct error err = {0};
+    const int rc = move_segments(p, &err);
+    log_event(rc == 0 ? LOG_INFO : LOG_WARN, "log_damaged_file_kept", "path=" LOG_Q " error=" LOG_Q,
+              partition_path(p, DAMAGED_DIR), rc == 0 ? "" : err.text);
 }
 
 /* --- The end of the copies --- */

@@ -221,6 +221,7 @@ static void replica_open(struct replica *r)
     add_metrics(r);
     replica_stir(r);
     history_replica_opened(r);
+    cluster_view_doubt(&b->cluster_view, r);
     if (r->topic->line != NULL) {
         topic_limits_apply(b);
     }

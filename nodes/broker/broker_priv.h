@@ -105,12 +105,11 @@ struct replica {
     uint64_t discard_ns;         /* next try, if its folder could not be renamed */
     char failed[ERROR_TEXT_MAX]; /* "": healthy */
     int failed_code;
-    uint64_t reopen_ns;             /* next try to open it after it ran out of space */
-    struct group *leaving;          /* of a deleted topic, until its turn to close */
-    bool closing;                   /* opens again if wanted */
-    bool uses_reserve;              /* accepts records below log.free_mib_min */
-    bool is_disputed, was_outvoted; /* compare/ */
-    uint32_t resets_when_outvoted;
+    uint64_t reopen_ns;      /* next try to open it after it ran out of space */
+    struct group *leaving;   /* of a deleted topic, until its turn to close */
+    bool closing;            /* opens again if wanted */
+    bool uses_reserve;       /* accepts records below log.free_mib_min */
+    bool is_disputed;        /* compare/ */
     struct list news_link;   /* its leader changed; clients are not notified yet */
     struct list settle_link; /* waits to be opened or closed */
     struct list active_link; /* topics/activity.h */

@@ -70,6 +70,10 @@ static int check_https(struct env *env, struct config *config, struct error *err
 {
     struct tls_net *tls = NULL;
     int rv = https_open_certificate(env, config, &tls, err);
+    if (rv != 0 && config->https_cert[0] == '\0') {
+        config_warn(config, "%s; the node will use a self-signed certificate", err->text);
+        return 0;
+    }
     if (tls != NULL) {
         warn_of_end(env, tls, "the certificate for viewers", config);
     }

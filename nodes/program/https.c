@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 #include "base/env_call.h"
 #include "base/logging.h"
+#include "base/system/damage_count.h"
 #include "base/text/affix.h"
 #include "base/timing/timing.h"
 #include "net/http/parse.h"
@@ -75,6 +76,7 @@ static void name_pair(const struct config *config, const char *name, struct http
 static bool find_pair(const struct config *config, struct https_pair *ret)
 {
     ret->is_stand_in = false;
+    ret->replaces_damaged = false;
     if (config->https_cert[0] != '\0') {
         (void)snprintf(ret->cert, sizeof(ret->cert), "%s", config->https_cert);
         (void)snprintf(ret->key, sizeof(ret->key), "%s", config->https_key);
@@ -122,16 +124,16 @@ static void remove_damaged_pair(struct env *env, const struct https_pair *pair, 
     }
 }
 
-int https_choose_pair(struct node *node, struct https_pair *ret_pair, struct error *err)
+/* Makes the self-signed pair if it is missing or damaged. */
+static int prepare_stand_in(struct node *node, const struct https_pair *pair, struct error *err)
 {
     const struct config *config = node->config;
     char dir[PATH_SIZE];
     struct error why = {0};
-    (void)find_pair(config, ret_pair);
-    if (!ret_pair->is_stand_in || is_usable(node->env, ret_pair, &why)) {
+    if (is_usable(node->env, pair, &why)) {
         return 0;
     }
-    remove_damaged_pair(node->env, ret_pair, why.text);
+    remove_damaged_pair(node->env, pair, why.text);
     (void)snprintf(dir, sizeof(dir), "%s/https", config->data_dir);
     const struct config_node *self = node->self;
     const char *host = self->https.port != 0 ? self->https.host : self->http.host;
@@ -153,13 +155,28 @@ int https_choose_pair(struct node *node, struct https_pair *ret_pair, struct err
     return tls_certs_self(dir, &subject, SELF_DAYS, err);
 }
 
+/* The damaged files stay, because their key may be good. use_newest reports them. */
+int https_choose_pair(struct node *node, struct https_pair *ret_pair, struct error *err)
+{
+    (void)find_pair(node->config, ret_pair);
+    if (!ret_pair->is_stand_in) {
+        if (node->config->https_cert[0] != '\0' || is_usable(node->env, ret_pair, NULL)) {
+            return 0;
+        }
+        name_pair(node->config, "self-signed", ret_pair);
+        ret_pair->is_stand_in = ret_pair->replaces_damaged = true;
+    }
+    return prepare_stand_in(node, ret_pair, err);
+}
+
 static void on_timer(struct env_timer *timer);
 
 static void use_newest(struct https *h)
 {
     struct https_pair pair;
     struct error err = {0};
-    if (https_choose_pair(h->node, &pair, &err) != 0) {
+    (void)find_pair(h->node->config, &pair);
+    if (pair.is_stand_in && prepare_stand_in(h->node, &pair, &err) != 0) {
         return;
     }
     uint64_t version = version_of(&pair);
@@ -354,6 +371,10 @@ int https_open(struct node *node, struct https **ret_https, struct error *err)
         http_server_set_secure_headers(node->http, h->hsts);
     }
     env_timer_start(&h->timer, timing_us(TIMING_CERTIFICATE_CHECK), on_timer);
+    if (h->in_use.replaces_damaged) {
+        damage_count(DAMAGED_LOG);
+        use_newest(h);
+    }
     return 0;
 }
 

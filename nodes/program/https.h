@@ -12,10 +12,12 @@
 struct https;
 struct https_pair {
     char cert[CONFIG_PATH_MAX + 32], key[CONFIG_PATH_MAX + 32];
-    bool is_stand_in; /* the self-signed one that the node makes */
+    bool is_stand_in;      /* the self-signed one that the node makes */
+    bool replaces_damaged; /* the data folder has another one, which is unusable */
 };
 
-/* The files of the certificate. Makes the self-signed one if it is missing or damaged. */
+/* The files of the certificate for a start. The self-signed one replaces a damaged one of the data
+ * folder, and is made if it is missing or damaged itself. */
 int https_choose_pair(struct node *node, struct https_pair *ret_pair, struct error *err);
 /* Opens the port for viewers and sets node->public_sockets. Without https= and rtmps= in the
  * node's line, *ret_https is NULL. */

@@ -550,6 +550,18 @@ bool partition_opened_with_all_entries(const struct partition *p)
     return !meta.recovering;
 }
 
+void partition_reject(struct partition *p, enum log_rejection reason)
+{
+    (void)reason;
+    sim_violate(SIM_DISK_MISUSE, p->node, "a log is rejected, although no disk goes back");
+}
+
+enum log_rejection partition_rejection(const struct partition *p)
+{
+    (void)p;
+    return LOG_NOT_REJECTED;
+}
+
 bool partition_damaged(const struct partition *p)
 {
     (void)p;

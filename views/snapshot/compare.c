@@ -16,6 +16,8 @@
 #include "views/snapshot/priv.h"
 #include "views/snapshot/step.h"
 
+#define REPAIR_BACKOFF 4
+
 struct comparison {
     struct view_partition *view;
     struct ballots ballots;
@@ -25,6 +27,8 @@ struct comparison {
     struct ballot own;             /* offset 0: none waits for a result */
     uint64_t differed_ns;          /* since when hashes have differed; 0: they agree */
     bool is_disputed;
+    uint64_t n_outvoted; /* marks since it last agreed */
+    uint64_t repair_at;  /* the count at which it is built again */
 };
 
 struct comparison_hashing {
@@ -210,8 +214,16 @@ static void end_dispute(struct comparison *c)
     c->differed_ns = 0;
 }
 
+/* A view that was built from a wrong replica is wrong again. Each try makes the partition
+ * unavailable here, so the tries get rarer, and the status asks the operator meanwhile. */
 static void repair(struct comparison *c)
 {
+    if (++c->n_outvoted < c->repair_at) {
+        dispute(c);
+        c->own.offset = 0;
+        return;
+    }
+    c->repair_at = REPAIR_BACKOFF * c->n_outvoted;
     log_error("view_outvoted", "topic=%s partition=%" PRIu32 " offset=%" PRId64,
               view_topic_names[c->view->topic], c->view->partition, c->own.offset);
     damage_count(DAMAGED_VIEWS);
@@ -233,6 +245,7 @@ static void judge(struct snapshots *s, struct comparison *c, uint64_t now_ns)
     } else if (result == BALLOTS_DISPUTED || (result == BALLOTS_OPEN && has_waited)) {
         dispute(c);
     } else if (result == BALLOTS_AGREE || voters.n < 2) {
+        c->n_outvoted = c->repair_at = 0;
         end_dispute(c);
     }
 }

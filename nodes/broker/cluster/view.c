@@ -501,9 +501,41 @@ void cluster_view_learned(void *data, uint64_t cluster_id)
     }
 }
 
+void cluster_view_doubt(struct cluster_view *m, const struct replica *r)
+{
+    if (r != m->meta || !m->known || !group_recovering(r->group)) {
+        return;
+    }
+    if (m->doubt == DOUBT_REBUILDING) {
+        reread_stop(m);
+    }
+    m->doubt = DOUBT_WAITING;
+}
+
+/* A partly refilled log lacks the records that compaction has replaced by later ones. */
+static bool may_rebuild(const struct cluster_view *m)
+{
+    return m->doubt == DOUBT_WAITING && m->reread == NULL && m->meta->group != NULL &&
+           !group_recovering(m->meta->group) &&
+           partition_high_watermark(group_partition(m->meta->group)).v >= m->cluster.next;
+}
+
+static void begin_rebuild(struct cluster_view *m)
+{
+    if (reread_start(m, NULL) != 0) {
+        reread_stop(m); /* the next tick retries */
+        return;
+    }
+    m->doubt = DOUBT_REBUILDING;
+    cluster_view_news(m);
+}
+
 void cluster_view_tick(struct cluster_view *m, uint64_t now_ns)
 {
     struct broker *b = m->broker;
+    if (may_rebuild(m)) {
+        begin_rebuild(m);
+    }
     if (m->unsaved) {
         save(m);
         if (!m->unsaved && m->known) {
@@ -600,6 +632,24 @@ static int fold_some(struct cluster_view *m, struct cluster *c, struct partition
     return rv == 0 ? c->next < end : rv;
 }
 
+/* The counts of changes grow, so that all who follow them look again. */
+static int reread_replace(struct cluster_view *m, struct error *err)
+{
+    const uint64_t changes = m->cluster.changes;
+    const uint64_t topic_changes = m->cluster.created.changes;
+    struct home_table *homes = m->cluster.homes;
+    if (cluster_copy(&m->cluster, m->reread) != 0) {
+        return error_set(err, WEIR_ENOMEM, "no memory for the topics");
+    }
+    m->cluster.changes = changes + 1;
+    m->cluster.created.changes = topic_changes + 1;
+    m->cluster.homes = m->reread->homes;
+    m->reread->homes = homes;
+    m->doubt = DOUBT_NONE;
+    reread_stop(m);
+    return 0;
+}
+
 /* Both folds are at the same offset. Copies what the file lacked. */
 static int reread_merge(struct cluster_view *m, struct error *err)
 {
@@ -639,7 +689,7 @@ static void fold(struct cluster_view *m)
         rv = fold_some(m, m->reread, p, &err);
     }
     if (rv == 0 && m->reread != NULL && m->reread->next >= m->cluster.next) {
-        rv = reread_merge(m, &err);
+        rv = m->doubt == DOUBT_REBUILDING ? reread_replace(m, &err) : reread_merge(m, &err);
     }
     bool was_incomplete = m->broker->topics.incomplete;
     topics_follow(m->broker);

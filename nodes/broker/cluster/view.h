@@ -39,6 +39,8 @@ struct cluster_view {
     /* Not NULL: a second fold, from the start of `meta`. The file may lack older records: of
      * topics that are new in the configuration, or those that an older program has ignored. */
     struct cluster *reread;
+    /* See cluster_view_doubt. DOUBT_REBUILDING: `reread` will replace `cluster`. */
+    enum { DOUBT_NONE, DOUBT_WAITING, DOUBT_REBUILDING } doubt;
     bool notified_removed;
     uint64_t reported_differs; /* topics, as bits */
     char path[CONFIG_PATH_MAX + 32];
@@ -68,6 +70,9 @@ void cluster_view_follow(struct cluster_view *m);
 void cluster_view_learned(void *data, uint64_t cluster_id);
 /* `meta` has new committed records. */
 void cluster_view_news(struct cluster_view *m);
+/* Call it when a replica was opened or outvoted. If it is a rejoining `meta`, the view may come
+ * from wrong records. It stays in use until that replica has rejoined, and is then folded again. */
+void cluster_view_doubt(struct cluster_view *m, const struct replica *r);
 /* At each sweep: retries, and deletes files. */
 void cluster_view_tick(struct cluster_view *m, uint64_t now_ns);
 /* All records of `meta` that this node knows to be committed are folded and applied. */

@@ -1,4 +1,5 @@
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/logging.h"
@@ -96,8 +97,7 @@ bool compare_take_question(struct broker *b, uint32_t peer_id, const void *body,
 
 bool replica_is_outvoted(const struct replica *r)
 {
-    return r->was_outvoted && r->group != NULL && group_recovering(r->group) &&
-           partition_resets(group_partition(r->group)) == r->resets_when_outvoted;
+    return r->group != NULL && partition_rejection(group_partition(r->group)) == LOG_OUTVOTED;
 }
 
 void compare_accept_verdict(struct replica *r, const Weir__CompareVerdict *m)
@@ -106,16 +106,20 @@ void compare_accept_verdict(struct replica *r, const Weir__CompareVerdict *m)
     if (!compare_may_report(r) || group_term(r->group).v != m->term) {
         return;
     }
+    char dir[CONFIG_PATH_MAX + 128], kept[sizeof(dir) + sizeof("/" DAMAGED_DIR)];
+    replica_dir(r, dir, sizeof(dir));
+    (void)snprintf(kept, sizeof(kept), "%s/" DAMAGED_DIR, dir);
     log_error("replica_outvoted",
-              "topic=%s partition=%u differs=%s first=%" PRIu64 " last=%" PRIu64, r->topic->name,
-              r->partition, m->is_about_start ? "start" : "entries", m->first_index, m->last_index);
+              "topic=%s partition=%u differs=%s first=%" PRIu64 " last=%" PRIu64 " kept=" LOG_Q,
+              r->topic->name, r->partition, m->is_about_start ? "start" : "entries", m->first_index,
+              m->last_index, kept);
     damage_count(DAMAGED_LOG);
-    r->was_outvoted = true;
-    r->resets_when_outvoted = partition_resets(group_partition(r->group));
+    partition_reject(group_partition(r->group), LOG_OUTVOTED);
     if (group_recover(r->group, &err) != 0) {
         log_error("replica_not_replaced", "topic=%s partition=%u reason=" LOG_Q, r->topic->name,
                   r->partition, err.text);
     }
+    cluster_view_doubt(&r->broker->cluster_view, r);
     replica_stir(r);
 }
 

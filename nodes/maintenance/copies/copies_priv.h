@@ -43,6 +43,9 @@ struct share {
     bool is_in_repair; /* a job has found a gap since the last scan */
     bool is_handed_over;
     bool is_marked; /* on disk (marks.c) */
+    /* It was marked at the start, or has been complete since. A new disk or home lacks files
+     * without being damaged. */
+    bool had_its_files;
     /* Result of the last scan. */
     uint32_t scanned_hash;
     int64_t scanned_offset;
@@ -99,6 +102,7 @@ struct job {
     bool grows;          /* an open segment */
     bool surplus;        /* this node should store none of it */
     bool is_lacking;     /* it was recorded with too few copies, and no home is up for the others */
+    bool has_vanished;   /* it lacks bytes that were durable on this disk */
     bool filled, failed, damaged;
     struct store_group group; /* the round's, and other nodes that the log names */
     char channel[NAME_LEN_MAX + 1];
@@ -182,7 +186,7 @@ struct round {
     store_nodes able, self, up;
     char channel[NAME_LEN_MAX + 1];
     struct work work;
-    struct lifecycle_place place;
+    struct lifecycle_place page_start, place;
     struct list queue; /* waiting jobs of this page */
     struct list jobs;  /* running jobs */
     unsigned n_running, n_running_max;

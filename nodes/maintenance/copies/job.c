@@ -268,6 +268,7 @@ static void on_scanned(struct store_scan *scan, int status)
         struct piece *p = &j->pieces[i];
         p->wanted = p->wanted || (scan->suspect && !j->surplus && piece_end(p) <= scan->size);
         p->missing = p->wanted && (piece_end(p) > scan->size || (scan->suspect && !p->has_crc));
+        j->has_vanished |= p->missing && !scan->suspect && (p->named & j->round->self) != 0;
     }
     if (scrub || scan->suspect) {
         read_next(j);

@@ -16,6 +16,7 @@ static int note_mark(void *data, const char *name)
     unsigned long partition = strtoul(name, &end, 10);
     if (*end == '\0' && partition < CONFIG_PARTITIONS_MAX) {
         c->shares[partition].is_marked = true;
+        c->shares[partition].had_its_files = true;
     }
     return 0;
 }

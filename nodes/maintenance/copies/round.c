@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/logging.h"
+#include "base/system/damage_count.h"
 #include "nodes/maintenance/copies/copies_priv.h"
 #include "nodes/services/forwarding/media.h"
 #include "views/lifecycle/walk.h"
@@ -158,6 +159,7 @@ static void page_begin(struct round *r)
     struct copies *c = r->copies;
     r->page_ns = env_now_ns(c->node->env);
     r->page_made = r->n_made;
+    r->page_start = r->place;
     int rc = walk_share(r);
     r->more = rc == 1;
     if (rc < 0) {
@@ -257,6 +259,54 @@ static void on_slice(struct work *work)
     }
 }
 
+/* --- The end of a job --- */
+
+struct search {
+    struct round *round;
+    const char *object;
+    bool is_found;
+};
+
+static bool search_wants(void *data, const char *channel)
+{
+    const struct search *s = data;
+    return is_in_share(s->round, channel);
+}
+
+static int search_stored(void *data, const struct lifecycle_stored *stored)
+{
+    struct search *s = data;
+    if (stored->segment == NULL) {
+        s->is_found |= strcmp(stored->object->name, s->object) == 0;
+        return 0;
+    }
+    for (unsigned i = 0; i < stored->segment->n_extents; i++) {
+        s->is_found |= strcmp(stored->segment->extents[i].object, s->object) == 0;
+    }
+    return 0;
+}
+
+/* Since the page was read, a record may have made this node erase the object. */
+static bool is_still_listed(const struct job *j)
+{
+    struct search search = {j->round, j->object, false};
+    const struct lifecycle_selection selection = {.wants = search_wants};
+    struct lifecycle_place place = j->round->page_start;
+    (void)lifecycle_walk_selected(j->round->copies->node->views, &selection, &place, PAGE_KEYS,
+                                  search_stored, &search);
+    return search.is_found;
+}
+
+static void count_if_vanished(const struct job *j)
+{
+    const struct round *r = j->round;
+    if (j->has_vanished && !j->damaged && r->share->had_its_files && !r->copies->stopping &&
+        is_still_listed(j)) {
+        damage_count(DAMAGED_MEDIA);
+        log_warn("copies_vanished", "object=%s", j->object);
+    }
+}
+
 void round_job_done(struct job *j)
 {
     struct round *r = j->round;
@@ -271,6 +321,7 @@ void round_job_done(struct job *j)
         r->share->is_in_repair = true;
         metric_set(c->whole, 0); /* there may be more, until a scan is complete */
     }
+    count_if_vanished(j);
     r->n_objects++;
     r->n_lacking += j->is_lacking;
     r->n_missing += n_missing > 0 || j->failed;

@@ -101,6 +101,7 @@ static bool follow(struct copies *c, struct share *s, uint64_t now_ns)
         s->due_ns[ROUND_SCRUB] = now_ns + scrub_us * 1000;
         s->due_ns[ROUND_HANDOVER] = now_ns + HANDOVER_FIRST_US * 1000;
     }
+    s->had_its_files &= duty != SHARE_KEPT;
     s->duty = duty;
     s->hash = hash;
     s->since_ns = now_ns;
@@ -208,6 +209,7 @@ static uint64_t scan_ended(const struct round *r, uint64_t took_us)
     bool is_eager = r->n_made > 0 || awaits_peers || r->n_missing != s->n_missing;
     s->rest_doublings = calm ? MIN(s->rest_doublings + 1, DOUBLINGS_MAX) : 0;
     s->is_in_repair = false;
+    s->had_its_files |= r->n_missing == 0;
     s->scanned_hash = s->hash;
     s->scanned_offset = r->offset;
     s->n_missing = r->n_missing;

@@ -1,7 +1,7 @@
 // Replicas that pass every checksum, but differ from the others.
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Cluster, until } from '../lib/cluster.mjs';
 import {
@@ -111,6 +111,9 @@ test('two replicas that differ are reported, and the third one decides', async (
   assert.equal(await assertShown(cluster, 'log'), n2);
   await until('no dispute', async () => (await damageOf(cluster)).length === 1);
   assert.deepEqual(cluster.nodes.map(countOutvoted), [0, 1, 0]);
+  const [, kept] = logOf(n2).match(/replica_outvoted .* kept="([^"]+)"/);
+  const folder = resolve(n2.dir, kept);
+  assert.ok(readdirSync(folder).some((name) => readFileSync(join(folder, name)).includes(FORGED)));
 });
 
 test('a leader with another start offset is outvoted too', async () => {
@@ -131,4 +134,25 @@ test('a leader with another start offset is outvoted too', async () => {
   }
   await assertRepaired(leader, 'start');
   assert.deepEqual(others.map(countOutvoted), earlier);
+});
+
+test('an outvoted meta also replaces what the node has folded from it', async () => {
+  const [, n2] = cluster.nodes;
+  const file = join(n2.dir, 'data/cluster');
+  const hasUser = (name) => readFileSync(file).includes(name);
+  for (const node of cluster.nodes) {
+    await node.kill('SIGTERM');
+    cluster.rewrite(node, CONFIG);
+    node.start();
+    await cluster.settled();
+  }
+  await cluster.cli('access', 'add', GENUINE);
+  await until('the user is saved', () => hasUser(GENUINE));
+  await n2.kill('SIGTERM');
+  forge(n2, 'meta-0');
+  writeFileSync(file, readFileSync(file, 'latin1').replace(GENUINE, FORGED), 'latin1');
+  n2.start();
+  await until('the verdict', () => logOf(n2).includes('replica_outvoted topic=meta'));
+  await until('the right user', () => hasUser(GENUINE) && !hasUser(FORGED));
+  assert.doesNotMatch(logOf(n2), /cluster_file_ignored/);
 });

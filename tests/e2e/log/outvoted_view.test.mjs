@@ -74,3 +74,17 @@ test('with the third home, the wrong node builds its views again', async () => {
   assert.deepEqual(outvoted.sort(), ['accounts', 'private']);
   assert.doesNotMatch(logOf(n1) + logOf(n3), /view_outvoted/);
 });
+
+test('a view that is wrong again is reported, and not built at every mark', async () => {
+  await stopAndReplace(GENUINE, FORGED);
+  rmSync(join(n2.dir, 'data/views'), { recursive: true });
+  const earlier = logOf(n2).length;
+  cluster.nodes.forEach((node) => node.start());
+  const verdicts = () =>
+    logOf(n2)
+      .slice(earlier)
+      .match(/view_(outvoted|disputed)(?= topic=private)/g) ?? [];
+  await until('a dispute between two tries', () =>
+    verdicts().join().includes('view_outvoted,view_disputed,view_outvoted'),
+  );
+});

@@ -1,7 +1,8 @@
 // HTTPS with HTTP/1.1 and HTTP/2, chat over TLS, RTMPS, certificates, redirects and trusted proxies.
 import assert from 'node:assert/strict';
 import { execFile, execFileSync } from 'node:child_process';
-import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
+import { X509Certificate } from 'node:crypto';
+import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { get as getPlain } from 'node:http';
 import { connect as http2 } from 'node:http2';
 import { Agent, get } from 'node:https';
@@ -287,6 +288,21 @@ test('a changed certificate is used without a restart, and a broken one is not',
   assert.equal(await serial(port), after);
   agent.destroy();
   rmSync(made, { recursive: true });
+});
+
+test('a node with a damaged certificate starts with the self-signed one', async () => {
+  const [, node] = cluster.nodes;
+  const port = Number(new URL(node.https).port);
+  const at = (name) => join(node.dir, 'data/https', name);
+  await node.kill('SIGTERM');
+  writeFileSync(at('cert.pem'), Buffer.alloc(512));
+  const earlier = readFileSync(node.log).length;
+  node.start();
+  await until('the node is ready', () => node.get('/readyz'));
+  const standIn = new X509Certificate(readFileSync(at('self-signed.pem')));
+  assert.equal(await serial(port), standIn.serialNumber);
+  assert.match(String(readFileSync(node.log).subarray(earlier)), /certificate_failed.*cert\.pem/);
+  assert.equal(await node.metric('weir_disk_damage_total{files="log"}'), 1);
 });
 
 test('the GOAWAY of a stopping node names the last stream that it has begun', async () => {

@@ -4,6 +4,9 @@ import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
 import { Cluster, until, weir } from '../lib/cluster.mjs';
 import { format4Program, releasedProgram } from '../lib/released.mjs';
+import { setTiming } from '../lib/time/timing.mjs';
+
+setTiming({ LOG_COMPARISON: 200 });
 
 const DAY_MS = 86_400_000;
 const PROGRAMS = { 0.4: format4Program(), 0.5: releasedProgram(), 0.6: weir };
@@ -178,6 +181,11 @@ test('a finalized cluster of 0.5 keeps its features, and offers no return to 0.4
     await site.cluster.cli('group', 'create', `under ${controller.name}`);
     await site.use('0.5');
   }
+  // It leads `meta`, but its rounds ask the older nodes nothing.
+  const rounds = () => newer.metric('weir_log_comparisons_total');
+  const earlier = await rounds();
+  await until('a whole round of comparisons', async () => (await rounds()) >= earlier + 2);
+  assert.equal(await newer.metric('weir_log_compared_bytes_total'), 0);
   await site.install('0.6', older);
   await site.finalizeWithProgramOf('0.5');
   await site.reports('pending', '0.5');

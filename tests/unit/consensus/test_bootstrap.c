@@ -452,6 +452,35 @@ static void folder_from_a_backup__is_amnesiac_and_rejoins_with_an_empty_log(void
     assert_int_equal(partition_resets(group_partition(c.nodes[1].group)), 1);
 }
 
+/* Marks node 1, and restarts it before a leader can welcome it. */
+static void restart_rejected(enum log_rejection reason)
+{
+    cluster_await_equal(&c);
+    if (reason == LOG_OUTVOTED) {
+        partition_reject(group_partition(c.nodes[1].group), reason);
+    }
+    assert_int_equal(group_recover(c.nodes[1].group, &err), 0);
+    cluster_stop(&c, 1);
+    assert_int_equal(cluster_start(&c, 1, &err), 0);
+    const struct partition *p = group_partition(c.nodes[1].group);
+    assert_int_equal(partition_rejection(p), reason);
+    await_all_voters();
+    cluster_await_equal(&c);
+    assert_int_equal(partition_resets(p), 1);
+    assert_int_equal(partition_rejection(p), LOG_NOT_REJECTED);
+}
+
+static void rejected_log__is_replaced_after_a_restart_and_kept_if_outvoted(void **state)
+{
+    (void)state;
+    cluster_start_all(&c);
+    cluster_propose_many(&c, 10, 5, 100);
+    restart_rejected(LOG_OLD_COPY);
+    run_in_dir("test ! -e 1/damaged");
+    restart_rejected(LOG_OUTVOTED);
+    run_in_dir("test -s 1/damaged/*.log.*");
+}
+
 static void founder_of_a_grown_group__does_not_continue_alone(void **state)
 {
     (void)state;
@@ -477,6 +506,7 @@ int main(void)
         TEST(sole_voter__waits_without_the_end_of_its_log),
         TEST(sole_voter__does_not_begin_again_without_its_folder),
         TEST(folder_from_a_backup__is_amnesiac_and_rejoins_with_an_empty_log),
+        TEST(rejected_log__is_replaced_after_a_restart_and_kept_if_outvoted),
         TEST(founder_of_a_grown_group__does_not_continue_alone),
         TEST(group__bootstraps_when_all_founders_have_connected),
         TEST(replica_with_an_empty_disk__rejoins_and_regains_acknowledged_records),

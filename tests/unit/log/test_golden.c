@@ -186,12 +186,28 @@ static void meta__returns_the_started_index_or_zero(void **state)
     assert_int_equal(read.started_index.v, 0);
 }
 
+static void meta__returns_the_rejection_or_zero(void **state)
+{
+    (void)state;
+    static uint8_t slot[META_SLOT_SIZE];
+    static const uint8_t expected[] = {2, 0, 0, 0, 0, 0, 0, 0, 0xc4, 0x48, 0x50, 0x1e};
+    static struct meta meta = {.counter = 1, .recovering = true, .rejection = 2}, read;
+    meta_encode(&meta, slot);
+    assert_memory_equal(slot + 4048, expected, sizeof(expected));
+    assert_true(meta_decode(slot, &read));
+    assert_int_equal(read.rejection, 2);
+    slot[4048] = 1;
+    assert_true(meta_decode(slot, &read));
+    assert_int_equal(read.rejection, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(partition_of_version_1__opens_and_reads_the_same),
         cmocka_unit_test(meta_of_version_2__reads_and_writes_the_same),
         cmocka_unit_test(meta__returns_the_started_index_or_zero),
+        cmocka_unit_test(meta__returns_the_rejection_or_zero),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -158,6 +158,25 @@ static unsigned count_salvaged_copies(void)
     return n;
 }
 
+static void outvoted_log__is_kept_through_the_resets_of_its_refill(void **state)
+{
+    (void)state;
+    const struct partition_begin nothing = {.first_index = LOG_INDEX(1)};
+    const struct partition_begin later = {.first_index = LOG_INDEX(50), .prev_term = LOG_TERM(1)};
+    struct fault_image *image = damage_image(&h, true);
+    assert_int_equal(harness_open(&h, &err), 0);
+    partition_reject(h.p, LOG_OUTVOTED);
+    assert_int_equal(partition_reset(h.p, &nothing, "", 0, &err), 0);
+    const unsigned n_kept = count_salvaged_copies();
+    assert_true(n_kept > 1);
+    assert_int_equal(partition_reset(h.p, &later, "", 0, &err), 0);
+    for (unsigned i = 0; i < 10; i++) {
+        fault_env_advance(h.env, 30000);
+    }
+    assert_int_equal(count_salvaged_copies(), n_kept);
+    end(image);
+}
+
 static void salvaged_copy__is_removed_with_the_next_segment(void **state)
 {
     (void)state;
@@ -448,6 +467,7 @@ int main(void)
         T(partition_check__keeps_the_segment_of_a_batch_stored_malformed),
         T(any_missing_file__is_harmless_or_repaired_or_reported_as_amnesia),
         T(any_two_missing_segments__are_repaired_or_reported_as_amnesia),
+        T(outvoted_log__is_kept_through_the_resets_of_its_refill),
         T(salvaged_copy__is_removed_with_the_next_segment),
         T(lost_or_older_begin__keeps_the_start_that_meta_covers),
         T(any_bad_sector__is_harmless_or_repaired_or_reported_as_amnesia),

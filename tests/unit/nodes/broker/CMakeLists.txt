@@ -70,6 +70,12 @@ weir_test(compacted_folds SOURCES test_compacted_folds.c LIBS log_harness
   DEPS nodes/broker log proto config base)
 weir_test(activity SOURCES test_activity.c DEPS nodes/broker consensus proto log config base)
 weir_test(range_verdict SOURCES test_range_verdict.c DEPS nodes/broker log base)
+weir_test(compare SOURCES test_compare.c LIBS broker_harness
+  DEPS nodes/broker clients/log log proto config base PKGS libuv)
+weir_fuzz(compare_message SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/broker/compare_message.c
+  DEPS nodes/broker consensus log proto config base)
+target_link_libraries(fuzz_compare_message PRIVATE
+  -Wl,--wrap=broker_replica_of_group,--wrap=report_send)
 weir_test(in_sync SOURCES test_in_sync.c DEPS nodes/broker consensus proto log config base)
 weir_test(reconcile SOURCES test_reconcile.c DEPS nodes/broker consensus proto log config base)
 weir_fuzz(cluster_file SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/cluster_file.c DEPS nodes/broker log proto config base)

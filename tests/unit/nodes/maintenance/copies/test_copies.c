@@ -13,6 +13,7 @@
 
 #include "../../../run_until.h"
 #include "base/crc32c.h"
+#include "base/system/damage_count.h"
 #include "keeper.h"
 #include "nodes/homes/members.h"
 
@@ -34,6 +35,35 @@ static void scan__fetches_only_objects_assigned_to_this_node(void **state)
     assert_int_equal(peers[1].n_gets, PARTS);
     assert_int_equal(peers[2].n_gets, 0);
     assert_int_equal(copies->n_missing, 0);
+}
+
+static void scan__counts_a_vanished_file_as_damage_but_not_on_a_new_disk(void **state)
+{
+    (void)state;
+    const int64_t before = damage_counted(DAMAGED_MEDIA);
+    commit(0, "n1", "n2");
+    start();
+    run_scans(2);
+    assert_int_equal(damage_counted(DAMAGED_MEDIA), before);
+
+    assert_int_equal(remove_object(0), 0);
+    run_scans(3);
+    assert_true(is_whole(0));
+    assert_int_equal(damage_counted(DAMAGED_MEDIA), before + 1);
+}
+
+static void scan__counts_a_file_that_vanished_before_the_start(void **state)
+{
+    char mark[CONFIG_PATH_MAX + 32];
+    const int64_t before = damage_counted(DAMAGED_MEDIA);
+    (void)state;
+    (void)snprintf(mark, sizeof(mark), "%s/store/partitions/0", config.data_dir);
+    assert_int_equal(env_dir_make(env, mark, NULL), 0);
+    commit(0, "n1", "n2");
+    start();
+    run_scans(2);
+    assert_true(is_whole(0));
+    assert_true(damage_counted(DAMAGED_MEDIA) > before);
 }
 
 static void scan__reads_nothing_of_complete_objects(void **state)
@@ -412,6 +442,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(scan__fetches_only_objects_assigned_to_this_node),
+        TEST(scan__counts_a_vanished_file_as_damage_but_not_on_a_new_disk),
+        TEST(scan__counts_a_file_that_vanished_before_the_start),
         TEST(scan__reads_nothing_of_complete_objects),
         TEST(scan__rests_longer_until_it_finds_work),
         TEST(scan__completes_a_replica_that_ends_early),
