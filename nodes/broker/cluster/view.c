@@ -503,7 +503,7 @@ void cluster_view_learned(void *data, uint64_t cluster_id)
 
 void cluster_view_doubt(struct cluster_view *m, const struct replica *r)
 {
-    if (r != m->meta || !m->known || !group_recovering(r->group)) {
+    if (r != m->meta || !m->known || r->group == NULL || !group_recovering(r->group)) {
         return;
     }
     if (m->doubt == DOUBT_REBUILDING) {

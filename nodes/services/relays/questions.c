@@ -144,7 +144,8 @@ static bool has_caught_up(const struct node *node, const char *channel)
 {
     return views_caught_up(node->views, VIEW_ACCOUNTS, channel) &&
            views_caught_up(node->views, VIEW_ACCOUNTS, AUDIENCE_SITE_KEY) &&
-           views_caught_up(node->views, VIEW_LIFECYCLE, channel);
+           views_caught_up(node->views, VIEW_LIFECYCLE, channel) &&
+           !watch_may_lack_live_right(node->views, channel);
 }
 
 /* --- Held questions --- */
