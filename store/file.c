@@ -300,6 +300,9 @@ int store_file_write(struct store_file *f, struct store_change *change,
     if (rc != 0) {
         return rc;
     }
+    if (writes->position == 0) {
+        store_file_close(f); /* a repair of a deleted file must not write to its old descriptor */
+    }
     rc = open_existing(f);
     if (rc != WEIR_ENOTFOUND) {
         return rc == 0 ? write_own_file(f, change, writes) : rc;

@@ -1,5 +1,6 @@
-/* Keeps the rooms of protected channels to those who may watch (nodes/services/admission/watcher.h). A
- * node knows from its views what is protected, and a relay from its feed. */
+/* Keeps the rooms of protected channels to those who may watch
+ * (nodes/services/admission/watcher.h). A node knows from its views what is protected, and a relay
+ * from its feed. */
 #ifndef NODES_CHAT_AUDIENCE_H
 #define NODES_CHAT_AUDIENCE_H
 

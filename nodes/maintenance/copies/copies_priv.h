@@ -177,7 +177,7 @@ struct round {
     struct store_group group;
     store_nodes able, self, up;
     char channel[NAME_LEN_MAX + 1];
-    struct lifecycle_place place;
+    struct lifecycle_place page_start, place;
     struct list queue; /* waiting jobs of this page */
     struct list jobs;  /* running jobs */
     unsigned n_running, n_running_max;

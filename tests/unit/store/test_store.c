@@ -137,6 +137,17 @@ static void put__bytes_are_there_from_disk_and_after_reopening(void **state)
     assert_get(OBJECT, 6, 6, "second");
 }
 
+static void put__brings_back_a_file_that_was_deleted_while_it_was_open(void **state)
+{
+    char path[256];
+    (void)state;
+    (void)snprintf(path, sizeof(path), "%s/00/%s", dir, OBJECT);
+    put(OBJECT, 0, "first");
+    assert_int_equal(unlink(path), 0);
+    put(OBJECT, 0, "first");
+    assert_int_equal(access(path, F_OK), 0);
+}
+
 static void get__of_a_missing_object_is_not_found(void **state)
 {
     (void)state;
@@ -297,6 +308,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(object_valid__accepts_only_plain_names),
         TEST(put__bytes_are_there_from_disk_and_after_reopening),
+        TEST(put__brings_back_a_file_that_was_deleted_while_it_was_open),
         TEST(get__of_a_missing_object_is_not_found),
         TEST(get__ignores_a_put_in_flight),
         TEST(get__from_memory_needs_no_disk),
