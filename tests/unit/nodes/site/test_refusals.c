@@ -1,6 +1,6 @@
 /* What visitors are told while the view with their rights is being built. */
 #include "../../views/feed.h"
-#include "nodes/site/audience/guard.h"
+#include "nodes/services/admission/guard.h"
 #include "nodes/site/audience/watcher.h"
 #include "views/priv.h"
 
