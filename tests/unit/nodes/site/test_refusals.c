@@ -1,7 +1,7 @@
 /* What visitors are told while the view with their rights is being built. */
 #include "../../views/feed.h"
 #include "nodes/services/admission/guard.h"
-#include "nodes/site/audience/watcher.h"
+#include "nodes/services/admission/watcher.h"
 #include "views/priv.h"
 
 static struct feed feed;
