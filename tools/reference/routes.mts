@@ -1,6 +1,6 @@
 // A page for each subject of the HTTP API, and their index.
 import * as md from './markdown.mts';
-import { operations, schemaIn, type Message, type Operation } from './openapi.mts';
+import { operations, schemaIn, type Message, type Operation, type Schema } from './openapi.mts';
 import { problems, weir, type Output } from './project.mts';
 import {
   collectTypes,
@@ -10,6 +10,8 @@ import {
   responseTable,
   typeOf,
 } from './schemas.mts';
+
+const CELL_CHARACTERS_MAX = 160;
 
 interface Route {
   /** Such as `GET /api/channels/NAME`. */
@@ -103,6 +105,11 @@ function subjectOf({ name }: Route): string | undefined {
   return SUBJECTS.find(([, , paths]) => paths.test(name.split(' ')[1]))?.[0];
 }
 
+/** They don't fit into a table's cell. */
+function hasManyChoices(schema: Schema): boolean {
+  return schema.enum !== undefined && typeOf(schema).length > CELL_CHARACTERS_MAX;
+}
+
 function requestOf({ parameters, requestBody }: Operation): string {
   const inQuery = parameters
     .filter((parameter) => parameter.in === 'query')
@@ -111,10 +118,12 @@ function requestOf({ parameters, requestBody }: Operation): string {
     ...field,
     place: 'body',
   }));
-  const rows = [...inQuery, ...inBody].map(({ name, schema, isRequired, place }) => [
+  const fields = [...inQuery, ...inBody];
+  const withManyChoices = fields.filter(({ schema }) => hasManyChoices(schema));
+  const rows = fields.map(({ name, schema, isRequired, place }) => [
     md.code(isRequired ? name : `${name}?`),
     place,
-    typeOf(schema),
+    hasManyChoices(schema) ? 'one of the words below' : typeOf(schema),
     limitsOf(schema),
   ]);
   const files = Object.keys(schemaIn(requestBody) ? {} : (requestBody?.content ?? {}));
@@ -123,6 +132,9 @@ function requestOf({ parameters, requestBody }: Operation): string {
       ? md.paragraph(`The body has the type ${files.map(md.code).join(' or ')}.`)
       : '',
     md.table(['field', 'in', 'type', 'limits'], rows),
+    ...withManyChoices.map(({ name, schema }) =>
+      md.paragraph(`${md.code(name)} is one of ${typeOf(schema)}.`),
+    ),
   );
 }
 
