@@ -40,7 +40,7 @@ static bool is_wanted(const struct task *t)
 static int run_until_told(struct task *t)
 {
     assert_int_equal(t->stored.failures, 0);
-    running[t->id] = t;
+    running[t->id] = t->progress = t;
     const int rc = fiber_signal_await(&told[t->id], "test");
     running[t->id] = NULL;
     return rc == 0 && wanted[t->id] ? task_yield(t) : rc;
