@@ -121,7 +121,7 @@ static void sleep__ends_in_a_later_turn_when_woken(void **state)
     fiber_wake(s.fiber);
     assert_false(s.has_returned);
     while (!s.has_returned) {
-        (void)uv_run(&loop, UV_RUN_ONCE);
+        (void)uv_run(&loop, UV_RUN_NOWAIT);
     }
     assert_int_equal(s.rc, 0);
 }
@@ -242,7 +242,7 @@ static void begin_run(struct routine *routine)
     assert_int_equal(routine_init(env, routine, "test", run_one_operation, NULL), 0);
     routine_start(routine, 0);
     while (routine->fiber == NULL) {
-        (void)uv_run(&loop, UV_RUN_ONCE);
+        (void)uv_run(&loop, UV_RUN_NOWAIT);
     }
     assert_int_equal(count_routines(), 1);
 }
@@ -255,12 +255,12 @@ static void routine__started_during_a_run_runs_once_more(void **state)
     for (unsigned i = 0; i < 2; i++) {
         routine_start(&routine, 0);
         while (!routine.is_due_again) {
-            (void)uv_run(&loop, UV_RUN_ONCE);
+            (void)uv_run(&loop, UV_RUN_NOWAIT);
         }
     }
     fiber_end_operation(routine.fiber);
     while (routine.fiber == NULL) {
-        (void)uv_run(&loop, UV_RUN_ONCE);
+        (void)uv_run(&loop, UV_RUN_NOWAIT);
     }
     fiber_end_operation(routine.fiber);
     assert_false(routine.is_due_again);
