@@ -10,7 +10,7 @@
 #include "nodes/api/request.h"
 #include "nodes/api/shared_bans.h"
 #include "nodes/services/admission/guard.h"
-#include "nodes/services/forwarding/private_guard.h"
+#include "nodes/services/forwarding/view_guard.h"
 #include "nodes/services/relays/relays.h"
 #include "nodes/site/audience/standing.h"
 #include "nodes/site/secrets/pass.h"
@@ -169,8 +169,8 @@ static void run_handler(struct api_request *req)
 
 static void require_private(struct api_request *req)
 {
-    if (req->ex != NULL && private_guard_blocks(req->node, req->endpoint)) {
-        private_guard_refuse(req->node, api_take_exchange(req));
+    if (req->ex != NULL && view_guard_blocks(req->node, req->endpoint)) {
+        view_guard_refuse(req->node, api_take_exchange(req));
     }
 }
 

@@ -12,6 +12,7 @@
 #include "nodes/chat/other_room.h"
 #include "nodes/runtime/json/load.h"
 #include "nodes/site/gate/text.h"
+#include "views/start_lag.h"
 #include "views/stop/stop.h"
 
 const struct command *const command_tables[] = {
@@ -182,6 +183,16 @@ static bool admit(struct conn *c, const struct command *command, struct request 
     return request_level(c, r, command->level);
 }
 
+/* Just after a start, the history could have messages that were deleted. IRC has no history. */
+static bool waits_for_room(struct conn *c, const struct request *r)
+{
+    const struct views *views = c->chat->views;
+    return r->view == VIEW_AS_IT_IS && views != NULL && c->irc == NULL &&
+           (r->command->needs & NEEDS_ROOM) != 0 && r->room != NULL && name_valid(r->room) &&
+           views_lag_since_start(views, VIEW_CHAT, r->room) &&
+           request_delay(c, r, VIEW_CHAT, r->room);
+}
+
 static void run_request(struct conn *c, const json_t *json, enum request_view view,
                         bool may_forward)
 {
@@ -210,6 +221,9 @@ static void run_request(struct conn *c, const json_t *json, enum request_view vi
     }
     if (conn_is_remote(c) && !command_is_forwarded(command)) {
         conn_error(c, "bad_request", r.nonce, "this relay is too old for %s", command->name);
+        return;
+    }
+    if (waits_for_room(c, &r)) {
         return;
     }
     uint64_t began_ns = env_now_ns(c->chat->env);

@@ -37,7 +37,7 @@
 #include "nodes/runtime/json/members.h"
 #include "nodes/services/admission/guard.h"
 #include "nodes/services/dispatch.h"
-#include "nodes/services/forwarding/private_guard.h"
+#include "nodes/services/forwarding/view_guard.h"
 #include "nodes/services/journal/published.h"
 #include "nodes/services/relays/relays.h"
 #include "nodes/services/viewers/unconfirmed.h"
@@ -177,7 +177,7 @@ void edge_answer(struct edge *e, struct http_exchange *ex, const struct edge_pat
     };
     /* Languages are a setting of the channel. No other video depends on `private`. */
     if (edge_target_is_master(path->target) && !private_is_complete(e->node->views)) {
-        private_guard_refuse(e->node, ex);
+        view_guard_refuse(e->node, ex);
         return;
     }
     handlers[path->target](e, ex, path);

@@ -9,7 +9,7 @@
 #include "nodes/runtime/url_parts.h"
 #include "nodes/services/admission/endpoint.h"
 #include "nodes/services/forwarding/forward.h"
-#include "nodes/services/forwarding/private_guard.h"
+#include "nodes/services/forwarding/view_guard.h"
 
 #define CAPITALS               "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 #define ENDPOINT_LONG_BODY_MAX 131072
@@ -101,12 +101,16 @@ static void handle(void *data, struct http_exchange *ex)
     if (route->endpoint->place == AT_HOME && home_forward_channel(route->node, ex, call.name)) {
         return;
     }
+    if (view_guard_blocks_channel(route->node, &call)) {
+        view_guard_refuse(route->node, ex);
+        return;
+    }
     if (route->endpoint->right == API_ANYONE && !endpoint_admits_anyone(route->node, &call)) {
         return;
     }
     /* A row with `run` checks this later, because a change waits for a new cluster. */
-    if (route->endpoint->serve != NULL && private_guard_blocks(route->node, route->endpoint)) {
-        private_guard_refuse(route->node, ex);
+    if (route->endpoint->serve != NULL && view_guard_blocks(route->node, route->endpoint)) {
+        view_guard_refuse(route->node, ex);
         return;
     }
     if (is_for_everybody(&call)) {

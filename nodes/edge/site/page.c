@@ -7,7 +7,7 @@
 
 #include "nodes/edge/listings/kept.h"
 #include "nodes/edge/listings/streams.h"
-#include "nodes/services/forwarding/private_guard.h"
+#include "nodes/services/forwarding/view_guard.h"
 #include "nodes/services/journal/published.h"
 #include "nodes/site/audience/embedding.h"
 #include "proto/lifecycle.pb-c.h"
@@ -236,7 +236,7 @@ static const char *embed_headers(const struct edge *e, const char *channel,
 static void send_page(struct edge *e, struct http_exchange *ex, const struct edge_address *a)
 {
     if (!private_is_complete(e->node->views)) {
-        private_guard_refuse(e->node, ex);
+        view_guard_refuse(e->node, ex);
         return;
     }
     char buffer[EMBED_HEADERS_MAX];

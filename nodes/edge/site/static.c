@@ -14,7 +14,7 @@
 #include "nodes/services/directory/directory.h"
 #include "nodes/services/encoders/whip.h"
 #include "nodes/services/forwarding/forward.h"
-#include "nodes/services/forwarding/private_guard.h"
+#include "nodes/services/forwarding/view_guard.h"
 #include "views/accounts/private_complete.h"
 
 #define PATH_BYTES (CONFIG_PATH_MAX + 256)
@@ -338,7 +338,7 @@ void edge_static(void *data, struct http_exchange *ex)
     }
     if (strcmp(name, EDGE_MANIFEST) == 0) {
         if (!private_is_complete(e->node->views)) {
-            private_guard_refuse(e->node, ex);
+            view_guard_refuse(e->node, ex);
             return;
         }
         edge_manifest_send(e, ex);

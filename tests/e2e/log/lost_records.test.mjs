@@ -359,3 +359,19 @@ test('a wrong name or a wrong backup changes nothing', async () => {
   });
   assert.equal(await ledger(), earlier);
 });
+
+test('a start after a crash shows no earlier state of a channel', async () => {
+  const path = '/api/channels/ada';
+  const titleAt = async () => {
+    const response = await fetch(node.inner + path).catch(() => undefined);
+    if (!response || response.status === 503) return undefined;
+    return `${response.status} ${(await response.json()).title}`;
+  };
+  await restartAfter(() => {}); // a stop stores the views
+  for (let i = 0; i <= 100; i++) await cluster.admin('POST', path, { title: `show ${i}` });
+  await node.kill('SIGKILL');
+  node.start();
+  let title;
+  while (title === undefined && !node.ended) title = await titleAt();
+  assert.equal(title, '200 show 100');
+});

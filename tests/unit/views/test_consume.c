@@ -16,6 +16,7 @@
 #include "views/accounts/private.h"
 #include "views/accounts/private_complete.h"
 #include "views/priv.h"
+#include "views/start_lag.h"
 #include "views/store.h"
 
 #define TEXT(s) ((char *)(uintptr_t)(s))
@@ -335,6 +336,27 @@ static void catch_up__ends_without_a_leader(void **state)
     RUN_UNTIL(fake_log.n_offsets == 3);
 }
 
+static void start__lags_until_the_first_end_unless_the_log_is_silent(void **state)
+{
+    struct made alice;
+    (void)state;
+    fake_log.hold_records = true;
+    open_views();
+    assert_true(views_lag_since_start(views, VIEW_ACCOUNTS, "alice"));
+    fake_log_release();
+    make_user(&alice, "alice");
+    RUN_UNTIL(alice.done && views_ready(views));
+    assert_false(views_lag_since_start(views, VIEW_ACCOUNTS, "alice"));
+
+    struct view_partition *p = view_partition_get(views, VIEW_ACCOUNTS, 0);
+    views->ticks += 60000000 / VIEW_TICK_US;
+    p->target = p->next + 1;
+    assert_true(views_lag_since_start(views, VIEW_ACCOUNTS, "alice"));
+    view_forget_target(p);
+    assert_false(views_lag_since_start(views, VIEW_ACCOUNTS, "alice"));
+    close_views();
+}
+
 static void lifecycle__is_not_caught_up_before_its_leader_answers(void **state)
 {
     (void)state;
@@ -412,6 +434,8 @@ int main(void)
                                         teardown),
         cmocka_unit_test_setup_teardown(catch_up__waits_for_what_was_acknowledged, setup, teardown),
         cmocka_unit_test_setup_teardown(catch_up__ends_without_a_leader, setup, teardown),
+        cmocka_unit_test_setup_teardown(start__lags_until_the_first_end_unless_the_log_is_silent,
+                                        setup, teardown),
         cmocka_unit_test_setup_teardown(lifecycle__is_not_caught_up_before_its_leader_answers,
                                         setup, teardown),
         cmocka_unit_test_setup_teardown(

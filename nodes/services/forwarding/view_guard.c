@@ -1,12 +1,13 @@
-#include "nodes/services/forwarding/private_guard.h"
+#include "nodes/services/forwarding/view_guard.h"
 
 #include <string.h>
 
 #include "nodes/services/forwarding/forward.h"
 #include "nodes/site/clock.h"
 #include "views/accounts/private_complete.h"
+#include "views/start_lag.h"
 
-void private_guard_refuse(const struct node *node, struct http_exchange *ex)
+void view_guard_refuse(const struct node *node, struct http_exchange *ex)
 {
     static const char json[] = "{\"error\":\"unavailable\",\"message\":\"this node has not caught "
                                "up with the log yet; try again\"}";
@@ -26,7 +27,15 @@ static bool shows_cluster(const struct endpoint *e)
             strcmp(e->path, SITE_CLOCK_PATH) == 0);
 }
 
-bool private_guard_blocks(const struct node *node, const struct endpoint *endpoint)
+bool view_guard_blocks(const struct node *node, const struct endpoint *endpoint)
 {
     return node->views != NULL && !private_is_complete(node->views) && !shows_cluster(endpoint);
+}
+
+bool view_guard_blocks_channel(const struct node *node, const struct endpoint_call *call)
+{
+    const struct endpoint *e = call->endpoint;
+    return node->views != NULL && e->place == AT_HOME && strcmp(e->method, "GET") == 0 &&
+           (views_lag_since_start(node->views, VIEW_ACCOUNTS, call->name) ||
+            views_lag_since_start(node->views, VIEW_LIFECYCLE, call->name));
 }
