@@ -20,6 +20,7 @@
 #include "base/timing/timing.h"
 #include "clients/cli/cli.h"
 #include "clients/cli/instance.h"
+#include "clients/log/timeout.h"
 #include "config/changes.h"
 #include "config/site_move.h"
 #include "net/tls.h"
@@ -281,6 +282,10 @@ static void on_processes_stopped(void *data)
 static void begin_stop(struct process *p)
 {
     p->phase = NODE_CLOSING;
+    /* Without a quorum, records that are under way would outlast a service manager's patience. */
+    if (p->node.client != NULL) {
+        client_shorten_timeout(p->node.client, CLOSE_LIMIT_S * 1000);
+    }
     watch_stop(&p->watch);
     acme_stop(p->acme);
     domain_stop(p->domain);

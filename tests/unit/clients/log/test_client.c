@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "clients/log/client_priv.h"
+#include "clients/log/timeout.h"
 #include "harness.h"
 
 /* --- Partitioner --- */
@@ -344,14 +345,15 @@ static void weir_produce__times_out_without_a_majority(void **state)
     (void)state;
     harness_open(&h, "");
     struct weir_client *client =
-        harness_client(&h, &(struct weir_client_options){.timeout_ms = 500});
-    while (ask_topic(&h, client, "one").status != 0) {} /* a slow machine may need longer once */
+        harness_client(&h, &(struct weir_client_options){.timeout_ms = 3600000});
+    assert_int_equal(ask_topic(&h, client, "one").status, 0);
     harness_stop_broker(&h, 0);
     harness_stop_broker(&h, 1);
     sending_init(&s, 3);
     for (unsigned i = 0; i < s.n; i++) {
         assert_int_equal(send_number(client, &s, i, "one", 0, NULL), 0);
     }
+    client_shorten_timeout(client, 500);
     harness_run_until(&h, &s.all_done);
     for (unsigned i = 0; i < s.n; i++) {
         /* Sent to a leader that then had no followers: unknown; never sent: timed out. */
