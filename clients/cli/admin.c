@@ -81,6 +81,7 @@ enum cli_exit admin_ask(struct admin_call *a, const struct admin_request *reques
                                 .body = reads || a->file != NULL ? NULL : a->body,
                                 .bytes = a->file,
                                 .repeatable = reads || request->is_repeatable,
+                                .takes_incomplete = request->takes_incomplete,
                                 .node = -1};
     json_decref(a->answer);
     a->answer = NULL;

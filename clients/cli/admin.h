@@ -17,7 +17,8 @@ struct admin_call {
 /* In `path` and `done`, $0 to $2 stand for the words. */
 struct admin_request {
     const char *method, *path;
-    bool is_repeatable; /* when its outcome is unknown */
+    bool is_repeatable;    /* when its outcome is unknown */
+    bool takes_incomplete; /* as in struct web_ask */
     /* The member of the answer that the cluster shows only once. Nothing is sent when standard
      * output is unusable. If the output is lost anyway, the secret goes to stderr. */
     const char *secret;

@@ -156,5 +156,6 @@ const struct cli_command cli_tasks_command = {
     .doc = "List the tasks that run or are queued on all nodes, and what they wait for. Running "
            "tasks come first, and then those that have failed.",
     .options = options,
-    ADMIN_REQUEST("GET", "/api/admin/tasks", .print = print_overview, .run = list_tasks),
+    ADMIN_REQUEST("GET", "/api/admin/tasks", .takes_incomplete = true, .print = print_overview,
+                  .run = list_tasks),
 };

@@ -129,7 +129,9 @@ static enum cli_exit call_any(const struct cli_cluster *cluster, const struct we
         if (rv != CLI_OK) {
             return rv;
         }
-        refuse_if_incomplete(&c);
+        if (!ask->takes_incomplete) {
+            refuse_if_incomplete(&c);
+        }
         if (c.status >= 200 && c.status < 300 && (c.answer != NULL || c.range != NULL)) {
             *ret_call = c;
             return CLI_OK;

@@ -13,7 +13,8 @@ struct web_ask {
     json_t *body;              /* borrowed; NULL: none */
     /* The request may be retried when its outcome is unknown. */
     bool repeatable;
-    int node; /* only this node; -1: any */
+    bool takes_incomplete; /* the command says what a response with `incomplete` lacks */
+    int node;              /* only this node; -1: any */
     /* Without `body`; both may be NULL. */
     const char *headers;
     struct http_body *bytes;

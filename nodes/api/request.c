@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define INSPECTION_PLACES 16
+
 struct possession {
     struct list link;
     void *thing;
@@ -189,6 +191,14 @@ void api_request_run(const struct endpoint_call *call, api_handler handler)
 
 /* --- Waits --- */
 
+/* An operator needs to see what the other requests wait for. */
+static unsigned places_max(const struct api_request *req)
+{
+    const struct endpoint *e = req->endpoint;
+    const bool is_inspection = e->right == API_OPERATOR && strcmp(e->method, "GET") == 0;
+    return API_WAITING_MAX + (is_inspection ? INSPECTION_PLACES : 0);
+}
+
 /* A request keeps its place from its first operation to its end. */
 bool api_may_wait(struct api_request *req)
 {
@@ -196,7 +206,7 @@ bool api_may_wait(struct api_request *req)
     const bool is_first = list_empty(&req->link);
     if (api->stopping) {
         (void)api_check(req, WEIR_ECLOSED, "request");
-    } else if (is_first && *places_used(req) >= API_WAITING_MAX) {
+    } else if (is_first && *places_used(req) >= places_max(req)) {
         (void)api_check(req, WEIR_EBUSY, "request");
     }
     if (req->answered) {

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/text/strbuf.h"
 #include "net/transfer/await.h"
 #include "nodes/api/webhooks/announce.h"
 #include "nodes/api/webhooks/attempt.h"
@@ -216,6 +217,21 @@ static int pause_as_asked(struct task *t)
     return rc;
 }
 
+/* Gives the task the result of the delivery's last attempt as its error. */
+static int fail_with_attempt(struct sending *s)
+{
+    const Weir__PrivateDelivery *delivery = &s->delivery.m;
+    struct task *t = s->task;
+    if (delivery->status != 0) {
+        (void)str_shorten(t->error, sizeof(t->error), "the receiver responded with status %u",
+                          delivery->status);
+    } else {
+        (void)str_shorten(t->error, sizeof(t->error), "no response from the receiver: %s",
+                          delivery->problem);
+    }
+    return WEIR_EUNAVAILABLE;
+}
+
 static int send_pending(struct sending *s)
 {
     while (has_next(s) && task_holds_lease(s->task)) {
@@ -229,7 +245,7 @@ static int send_pending(struct sending *s)
             return rc;
         }
         if (s->delivery.m.state == WEBHOOK_PENDING) {
-            return WEIR_EUNAVAILABLE;
+            return fail_with_attempt(s);
         }
         rc = pause_as_asked(s->task);
         if (rc != 0) {

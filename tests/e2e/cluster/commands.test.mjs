@@ -782,6 +782,12 @@ command('log dump', async (run) => {
 addDomainCases(command);
 command('cluster partitions', (run, t) => checkPartitions(cluster, run, t));
 
+command('tasks', async (run) => {
+  const { nodes, incomplete } = JSON.parse(await run('--json'));
+  assert.deepEqual([nodes.length, incomplete], [cluster.nodes.length, false]);
+  assert.doesNotMatch(await run(), /Warning/);
+});
+
 command('cluster finalize', async (run) => {
   assert.match(await run(), /^The upgrade is finalized/);
   assert.deepEqual(JSON.parse(await run('--json')), { done: 'finalized' });

@@ -47,7 +47,7 @@ const DIFFERENCES = [
     reason: 'The release has no cases for newer commands.',
     released: 'const all = await commands();',
     now: `const all = await commands();
-      covered.push('user sso', 'user disconnect');`,
+      covered.push('user sso', 'user disconnect', 'tasks');`,
   },
 ];
 

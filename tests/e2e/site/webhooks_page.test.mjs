@@ -96,7 +96,8 @@ test('the command, the metrics and the page show a failing and a running task', 
   await deliverWith(500, 'broken', olga);
   const failing = await webhookTask('broken', 'failing', (task) => task.next_attempt_ms !== null);
   assert.deepEqual([failing.phase, failing.node], ['waiting', node.name]);
-  assert.ok(failing.failures > 0 && failing.error);
+  assert.ok(failing.failures > 0);
+  assert.equal(failing.error, 'the receiver responded with status 500');
   assert.match(await cluster.cli('tasks'), /^webhook +broken .*, last error: /m);
   await isCounted('weir_tasks_failing{kind="webhook"}');
   await isCounted('weir_task_runs_total{kind="webhook",result="failed"}');

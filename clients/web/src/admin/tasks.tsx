@@ -30,7 +30,7 @@ function WaitsFor({ what }: { what: string }) {
 
 function Totals({ totals }: { totals: TaskTotal[] }) {
   return (
-    <div class="box table">
+    <div class="box table" role="group" tabIndex={0} aria-label={t.taskKind}>
       <table>
         <thead>
           <tr>
@@ -43,7 +43,7 @@ function Totals({ totals }: { totals: TaskTotal[] }) {
         <tbody>
           {totals.map(({ kind, running, queued, failing }) => (
             <tr key={kind}>
-              <th scope="row" style={{ overflowWrap: 'anywhere' }}>
+              <th scope="row">
                 <Words text={kind} />
               </th>
               <td class="num">{number(running)}</td>

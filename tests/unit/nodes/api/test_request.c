@@ -182,6 +182,17 @@ static void too_many_waiting__are_refused(void **state)
     assert_string_equal(trace, "w21");
 }
 
+static void operators_read__has_a_place_beyond_the_limit(void **state)
+{
+    static const struct endpoint read = {.method = "GET", .path = "", .right = API_OPERATOR};
+    (void)state;
+    api.n_waiting = API_WAITING_MAX;
+    api_request_start(api_request_new(&api, &read), wait_for_the_test);
+    assert_non_null(waiting);
+    api_resume(waiting);
+    api.n_waiting -= API_WAITING_MAX;
+}
+
 /* --- Steps at a home --- */
 
 static void step_as_former_home(void *has_stored, struct incoming *in, const void *message)
@@ -483,6 +494,7 @@ int main(void)
         TEST(disconnect__lets_a_change_complete),
         TEST(disconnect__ends_a_sleep),
         TEST(too_many_waiting__are_refused),
+        TEST(operators_read__has_a_place_beyond_the_limit),
         TEST(former_home__does_not_deny_what_it_has_stored),
         TEST(slices__let_other_work_run_and_end_with_their_client),
         TEST(large_answer__is_the_same_json_with_escapes),
