@@ -59,14 +59,11 @@ static int list_broadcasts(struct sweep *s)
             return rc;
         }
         rc = lifecycle_listed(views, &place, PAGE, add_listed, s);
-        if (rc < 0) {
-            return rc;
-        }
         if (place.partition != view) {
-            break;
+            break; /* an error is that of the next partition, which this node may not hold */
         }
-        if (rc == 0) {
-            return 0;
+        if (rc <= 0) {
+            return rc;
         }
     }
     const int rc = recordings_edited(views, view, add, s);
