@@ -343,6 +343,8 @@ step('the newest rules apply after the finalization', async () => {
 
 step('browsers stay logged in with the cookies of both versions', assertBrowsersLoggedIn);
 
+const secondsOf = (segments) => segments.reduce((sum, { seconds }) => sum + seconds, 0);
+
 step('the broadcast went on, and its recording has all that viewers got', async (t) => {
   await Promise.all(viewers.map((viewer) => viewer.stop()));
   await encoder.stop();
@@ -355,11 +357,19 @@ step('the broadcast went on, and its recording has all that viewers got', async 
   for (const node of cluster.nodes) {
     await recording(node, 'river');
     for (const [i, name] of RENDITIONS.entries()) {
-      const paths = (await segmentsOf(node.http + of(name))).map(({ path }) => path);
+      const listed = await segmentsOf(node.http + of(name));
+      const paths = listed.map(({ path }) => path);
       assert.equal(new Set(paths).size, paths.length);
+      // After the end, a lower quality that lacks segments is encoded again, with new URLs.
+      const isEncodedAgain =
+        name !== 'source' && !viewers[i].done.some(({ path }) => paths.includes(path));
+      if (isEncodedAgain) {
+        const source = await segmentsOf(node.http + of('source'));
+        assert.ok(secondsOf(listed) > secondsOf(source) - 0.1, `${node.name}: ${name} is short`);
+      }
       for (const { path, seconds, hash } of viewers[i].done) {
         // A restart can cut a lower quality's segment short. The recording then has the source's.
-        const isReplaced = name !== 'source' && seconds < SEGMENT_S - 0.1;
+        const isReplaced = isEncodedAgain || (name !== 'source' && seconds < SEGMENT_S - 0.1);
         assert.ok(isReplaced || paths.includes(path), `${node.name} lacks ${path} of ${seconds} s`);
         assert.equal(sha256(await download(node.http + path)), hash, `${node.name} ${path}`);
       }
