@@ -579,8 +579,9 @@ static void get_entries(struct api_request *req)
     if (api_hand_to_partition(req, &home_entries, VIEW_LEDGER, partition)) {
         return;
     }
-    /* A step has caught up. Otherwise a node that rebuilds its view would end the list early. */
-    if (!api_is_at_home(req) && !api_catch_up_partition(req, VIEW_LEDGER, partition)) {
+    /* A node that rebuilds its view would end the list early. Other nodes need no quorum. */
+    if (!views_partition_caught_up(req->views, VIEW_LEDGER, partition) &&
+        !api_catch_up_partition(req, VIEW_LEDGER, partition)) {
         return;
     }
     struct api_list *list = api_list_new(req, "entries", '[', entries_step);
