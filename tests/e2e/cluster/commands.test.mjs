@@ -647,6 +647,12 @@ command('https', async (run, t) => {
   assert.equal((await certificateAt(n1.ports.https, name)).subjectaltname, `DNS:${name}`);
 });
 
+command('tasks', async (run) => {
+  const { nodes, incomplete } = JSON.parse(await run('--json'));
+  assert.deepEqual([nodes.length, incomplete], [cluster.nodes.length, false]);
+  assert.doesNotMatch(await run(), /Warning/);
+});
+
 command('cluster status', async (run) => {
   const output = await run();
   assert.deepEqual(output.match(/^n\d(?= +\S+ +up )/gm), ['n1', 'n2', 'n3']);
@@ -781,12 +787,6 @@ command('log dump', async (run) => {
 
 addDomainCases(command);
 command('cluster partitions', (run, t) => checkPartitions(cluster, run, t));
-
-command('tasks', async (run) => {
-  const { nodes, incomplete } = JSON.parse(await run('--json'));
-  assert.deepEqual([nodes.length, incomplete], [cluster.nodes.length, false]);
-  assert.doesNotMatch(await run(), /Warning/);
-});
 
 command('cluster finalize', async (run) => {
   assert.match(await run(), /^The upgrade is finalized/);
