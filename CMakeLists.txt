@@ -1,7 +1,7 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 3.25...4.4)
 project(weir VERSION 0.6.0 LANGUAGES C)
 
-set(CMAKE_C_STANDARD 11)
+set(CMAKE_C_STANDARD 23)
 set(CMAKE_C_EXTENSIONS ON)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_PCH_PROLOGUE "") # the default hides the warnings of precompiled headers
@@ -39,6 +39,12 @@ if(WEIR_WERROR)
 endif()
 # Ubuntu's compiler sets its own level, which adds warnings and hides calls from sanitizers and tests.
 add_compile_options(-U_FORTIFY_SOURCE)
+# From GCC 15 on, `= {0}` would clear only the first member of a union, and no padding.
+include(CheckCCompilerFlag)
+check_c_compiler_flag(-fzero-init-padding-bits=all HAS_ZERO_INIT_PADDING)
+if(HAS_ZERO_INIT_PADDING)
+  add_compile_options(-fzero-init-padding-bits=all)
+endif()
 if(WEIR_ASAN)
   add_compile_options(-fsanitize=address,undefined -fno-sanitize-recover=all)
   add_link_options(-fsanitize=address,undefined)
@@ -52,7 +58,6 @@ elseif(WEIR_TSAN)
 else()
   target_compile_options(weir_flags INTERFACE $<$<NOT:$<CONFIG:Debug>>:-D_FORTIFY_SOURCE=2>)
   # Hardening, generated code included; tests/hardening.sh looks for it in the program.
-  include(CheckCCompilerFlag)
   foreach(flag -fstack-clash-protection -fcf-protection=full) # the second one is x86's
     string(MAKE_C_IDENTIFIER HAS${flag} has)
     check_c_compiler_flag(${flag} ${has})

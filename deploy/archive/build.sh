@@ -104,7 +104,7 @@ take_files() {
 }
 
 add_launcher() {
-    local compile=(gcc -std=gnu11 -O2 -s -Wall -Wextra -D_GNU_SOURCE -D_FORTIFY_SOURCE=2
+    local compile=(gcc -std=gnu2x -O2 -s -Wall -Wextra -D_GNU_SOURCE -D_FORTIFY_SOURCE=2
         -fstack-protector-strong -fstack-clash-protection -z relro -z now -z noexecstack)
     "${compile[@]}" -fPIE -static-pie -o "$tree/bin/weir" "$here/launcher.c"
     "${compile[@]}" -fPIC -shared -o "$libraries/libweir-isolation.so" "$here/isolation.c"

@@ -84,7 +84,7 @@ function readDependencies(makefile) {
 async function checkFile(path, flags, version, cache) {
   // Findings in a header are reported when the header itself is checked, so only for new headers.
   const args = ['--quiet', '--warnings-as-errors=*', '--header-filter=^$', path, '--'];
-  args.push('-xc', '-std=gnu11', '-w', '-D_GNU_SOURCE', '-I.', ...flags);
+  args.push('-xc', '-std=gnu2x', '-w', '-D_GNU_SOURCE', '-I.', ...flags);
   const key = sha256(JSON.stringify([version, args]));
   if (cache.isClean(key)) return [];
 

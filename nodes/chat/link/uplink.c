@@ -88,7 +88,7 @@ static void on_failed(struct hop_link *link, int status)
                  (unsigned)link->hop.at.port, status);
     }
     if (link == u->active && is_unreachable(link)) {
-        u->events.unreachable(u->events.data);
+        u->events.failed(u->events.data);
     }
 }
 
@@ -185,7 +185,7 @@ void uplink_tick(struct uplink *u, bool has_requests)
     if (u->active->state == HOP_LINK_OPEN) {
         check_open_link(u, has_requests);
     } else if (u->active->state == HOP_LINK_NO_HOP && is_unreachable(u->active)) {
-        u->events.unreachable(u->events.data);
+        u->events.failed(u->events.data);
     }
 }
 

@@ -18,7 +18,7 @@ struct uplink_events {
     /* The node has forgotten all viewers. */
     void (*lost)(void *data);
     /* An attempt has failed after some seconds without a link. */
-    void (*unreachable)(void *data);
+    void (*failed)(void *data);
 };
 
 struct uplink {
