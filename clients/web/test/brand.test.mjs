@@ -72,6 +72,12 @@ test('markdown: headings begin below the title of the screen', () => {
   assert.equal(render('## A'), '<h2>A</h2>\n');
 });
 
+test('markdown: an address becomes one link, even without a scheme', () => {
+  const target = (text) => /href="(.*?)"/.exec(render(text))?.[1];
+  assert.equal(target('See www.example.org/a.'), 'http://www.example.org/a');
+  assert.equal(target('https://guest@example.org/'), 'https://guest@example.org/');
+});
+
 test('markdown: a postal address keeps its lines', () => {
   assert.equal(render('Hill School\r\nMill Lane 4'), '<p>Hill School<br>\nMill Lane 4</p>\n');
 });

@@ -1,4 +1,4 @@
-// Loads a module of src/ that needs no browser: esbuild, which Vite brings along, turns it into JavaScript.
+// Loads a module of src/ that needs no browser: esbuild turns it into JavaScript.
 import { createHash, webcrypto } from 'node:crypto';
 import { build } from 'esbuild';
 import { fileURLToPath } from 'node:url';

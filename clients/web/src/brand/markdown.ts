@@ -5,6 +5,8 @@ const LOWEST_HEADING = 6;
 
 // Pictures would tell other sites who reads the page.
 const markdown = new MarkdownIt({ html: false, linkify: true, breaks: true }).disable('image');
+// Addresses without a scheme, or with a user's name, are links too.
+markdown.linkify.set({ fuzzyLink: true, urlAuth: true });
 
 /** The screen has the only <h1>, so the text's highest headings become <h2>. */
 export function render(text: string): string {

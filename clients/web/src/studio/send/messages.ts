@@ -41,14 +41,14 @@ const AVC_CONFIG_HEAD = [0x17, 0, 0, 0, 0];
 /** RFC 7845, 5.1: version, channels, pre-skip, rate, gain and mapping. */
 const OPUS_HEAD = [...bytesOf('OpusHead'), 1, CHANNELS, 0, 0, ...le32(SAMPLE_RATE), 0, 0, 0];
 
-function join(head: number[], rest: ArrayLike<number>): Uint8Array {
+function join(head: number[], rest: ArrayLike<number>): Uint8Array<ArrayBuffer> {
   const all = new Uint8Array(head.length + rest.length);
   all.set(head);
   all.set(rest, head.length);
   return all;
 }
 
-function pieces(type: number, timeMs: number, tag: Uint8Array): Uint8Array[] {
+function pieces(type: number, timeMs: number, tag: Uint8Array): Uint8Array<ArrayBuffer>[] {
   const all = [];
   for (let at = 0; at < tag.length; at += PIECE_BYTES) {
     const end = at + PIECE_BYTES;
@@ -61,7 +61,7 @@ export const hello = (pass = '') => join([HELLO], bytesOf(pass));
 export const end = () => Uint8Array.of(END);
 
 /** A stream can begin at each key frame, so both configurations precede it. */
-export function messagesOf({ kind, timeMs, data, format }: Packet): Uint8Array[] {
+export function messagesOf({ kind, timeMs, data, format }: Packet): Uint8Array<ArrayBuffer>[] {
   const own = pieces(kind === 'sound' ? AUDIO : VIDEO, timeMs, join(TAG_HEADS[kind], data));
   if (!format) return own;
   return [
