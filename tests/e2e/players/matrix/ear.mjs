@@ -1,4 +1,5 @@
 // An audio worklet, which gets every sample, however busy the page is.
+/* global AudioWorkletProcessor, registerProcessor */
 import { listener } from './marks.mjs';
 
 class Ear extends AudioWorkletProcessor {
