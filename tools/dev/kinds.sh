@@ -118,7 +118,8 @@ run_ctest() {
 ctest_targets() {
     # Follows subdirs(), because the build folder keeps the files of folders that were removed.
     local folder=$1 subfolder
-    sed -nE 's/^add_test\((\[=*\[)?([^] ]+)(\]=*\])? "([^"]*\/)?([^"/]+)".*/\2 \5/p' \
+    # CMake 4 puts the name in quotes, and earlier versions in brackets.
+    sed -nE 's/^add_test\((\[=*\[|")?([^]" ]+)(\]=*\]|")? "([^"]*\/)?([^"/]+)".*/\2 \5/p' \
         "$folder/CTestTestfile.cmake"
     while read -r subfolder; do
         ctest_targets "$(cd "$folder" && realpath "$subfolder")"
