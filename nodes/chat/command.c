@@ -12,7 +12,7 @@
 #include "nodes/chat/other_room.h"
 #include "nodes/runtime/json/load.h"
 #include "nodes/site/gate/text.h"
-#include "views/start_lag.h"
+#include "views/start/lag.h"
 #include "views/stop/stop.h"
 
 const struct command *const command_tables[] = {

@@ -5,7 +5,7 @@
 #include "nodes/services/forwarding/forward.h"
 #include "nodes/site/clock.h"
 #include "views/accounts/private_complete.h"
-#include "views/start_lag.h"
+#include "views/start/lag.h"
 
 void view_guard_refuse(const struct node *node, struct http_exchange *ex)
 {

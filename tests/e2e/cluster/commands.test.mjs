@@ -18,6 +18,7 @@ import { Machine } from '../lib/setup.mjs';
 import { publish } from '../lib/stream.mjs';
 import { addDomainCases } from './domain_commands.mjs';
 import { addGroupCases } from './group_commands.mjs';
+import { addInspectionCases } from './inspection_commands.mjs';
 import { addLedgerCases } from './ledger_commands.mjs';
 import { checkPartitions } from './partitions_command.mjs';
 import { checkPlan } from './plan_command.mjs';
@@ -83,13 +84,7 @@ command('node', async (run) => {
   assert.match(await run('--check'), /: good, node n1 of 3$/m);
 });
 
-command('doctor', async (run) => {
-  assert.match(await run('ports'), /^good +ports +n3 accepts connections .* https \d+/m);
-});
-
-command('health', async (run) => {
-  assert.equal(await until('a ready node', run), 'ready\n');
-});
+addInspectionCases(command);
 
 command('manual', async (run) => {
   await run(join(cluster.dir, 'man'), { config: [] });
@@ -645,12 +640,6 @@ command('https', async (run, t) => {
   t.after(stop);
   assert.match(await run(name, ...options, { wrapper }), /new certificate, used by 3 of 3 nodes/);
   assert.equal((await certificateAt(n1.ports.https, name)).subjectaltname, `DNS:${name}`);
-});
-
-command('tasks', async (run) => {
-  const { nodes, incomplete } = JSON.parse(await run('--json'));
-  assert.deepEqual([nodes.length, incomplete], [cluster.nodes.length, false]);
-  assert.doesNotMatch(await run(), /Warning/);
 });
 
 command('cluster status', async (run) => {

@@ -16,7 +16,7 @@
 #include "views/accounts/private.h"
 #include "views/accounts/private_complete.h"
 #include "views/priv.h"
-#include "views/start_lag.h"
+#include "views/start/lag.h"
 #include "views/store.h"
 
 #define TEXT(s) ((char *)(uintptr_t)(s))

@@ -1,4 +1,4 @@
-#include "views/start_lag.h"
+#include "views/start/lag.h"
 
 #include "views/priv.h"
 
