@@ -53,7 +53,8 @@ const inFile = (harm) => ({
 /** Its suffix or else its name, without numbers. */
 const typeOf = (path) => path.split(/[/.]/).at(-1).replace(/\d+/g, '');
 
-/** A file that is never rewritten has no older copy. It gets an older file of its kind. */
+/** A file that is never rewritten has no older copy. It gets an older file of its kind, from the
+ * same node: a node rightly refuses the identity of another instance. */
 function olderOf({ path, data, old, kind }) {
   const folder = path.replace(/[^/]*$/, '');
   const isOlder = (other) =>
@@ -61,7 +62,8 @@ function olderOf({ path, data, old, kind }) {
   if (existsSync(join(old, path))) return isOlder(path) ? path : undefined;
   const isAlike = (other) => kind.path.test(other) && typeOf(other) === typeOf(path);
   const relatives = pathsIn(old).filter((other) => isAlike(other) && isOlder(other));
-  const isNear = (other) => other.startsWith(folder) || !path.startsWith('log/');
+  const scope = path.startsWith('log/') ? folder : (/^instance-\d+\//.exec(path)?.[0] ?? '');
+  const isNear = (other) => other.startsWith(scope);
   return relatives.filter(isNear).at(-1);
 }
 
