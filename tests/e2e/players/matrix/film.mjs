@@ -36,9 +36,10 @@ export async function makeFilm(dir, { first = 0, count, lines = 54, audio = AAC 
   const [width, half] = [(lines * 16) / 9, lines / 2];
   writeFileSync(join(dir, `${name}.gray`), pictures(first, count));
   writeFileSync(join(dir, `${name}.pcm`), sound(first, count));
-  // The noise makes a lower quality worth listing.
+  // The noise makes a lower quality worth listing. With 4:2:0 halves of an odd height, FFmpeg
+  // 5.1's vstack writes beyond its frame.
   const filters = [
-    `scale=${width}:${half}:flags=neighbor,split[bars][rest]`,
+    `scale=${width}:${half}:flags=neighbor,format=yuv444p,split[bars][rest]`,
     `[rest]noise=alls=${lines === LARGE ? 40 : 0}:allf=t[noise]`,
     '[bars][noise]vstack,setsar=1,format=yuv420p',
   ];
