@@ -168,6 +168,7 @@ struct chat {
     struct map policies;       /* policy.h */
     struct list contested;     /* policies that need tallies */
     struct list trials, ircs;
+    struct list posts;           /* http/post.h */
     struct forwarder *forwarder; /* on a relay (link/forward.h); else NULL */
     struct forwarder *home_links[CONFIG_PARTITIONS_MAX]; /* on a node, once they are needed */
     uint32_t n_home_links;       /* partitions of the homes, at their last change */
