@@ -80,6 +80,7 @@ struct endpoint_call {
 };
 
 struct api_request;
+struct socket_protocol;
 /* Before the handler, the node waits for the changes that other nodes have acknowledged: in all
  * of `private`, or under NAME in another topic. */
 enum endpoint_catch_up { NO_CATCH_UP, WITH_PRIVATE, WITH_ACCOUNTS, WITH_LIFECYCLE, WITH_LEDGER };
@@ -109,6 +110,8 @@ struct endpoint {
     /* A guest link for one video passes the channel's guard. The handler must then show nothing of
      * other videos (watch_is_confined). A path that names a broadcast does not need this. */
     bool takes_video_link;
+    /* Of a WebSocket: its messages (socket_protocol.h). */
+    const struct socket_protocol *socket;
     enum endpoint_catch_up catch_up;
     unsigned reach; /* REACH_x, in the row for GET */
     unsigned limit; /* enum api_limit: a rate for each user */

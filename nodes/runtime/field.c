@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/text/strbuf.h"
 #include "net/json/grow.h"
@@ -105,7 +106,7 @@ enum field_rule field_check_type(const struct field *field, const json_t *value)
         return RULE_TYPE;
     }
     json_int_t number = json_integer_value(value);
-    if (number < 0 || (number > UINT32_MAX && field->max <= UINT32_MAX)) {
+    if (number < MIN(field->min, 0) || (number > UINT32_MAX && field->max <= UINT32_MAX)) {
         return RULE_RANGE;
     }
     return json_array_size(value) > field->items_max ? RULE_ITEMS : RULE_NONE;

@@ -15,7 +15,7 @@ enum field_type {
     FIELD_STRING,  /* its limits count bytes */
     FIELD_TEXT,    /* a string whose limits count characters */
     FIELD_STRINGS, /* the limits and choices apply to each item */
-    FIELD_INTEGER, /* never negative; without `max`, it has 32 bits */
+    FIELD_INTEGER, /* negative only if `min` is; without `max`, it has 32 bits */
     FIELD_FLAG,
     FIELD_OBJECT,
     FIELD_FILE,  /* the whole body; it comes first */
