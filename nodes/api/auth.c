@@ -5,10 +5,12 @@
  * a token is valid on every node once it was issued, and invalid once it was revoked. */
 #include <string.h>
 
+#include "base/text/strbuf.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/reason.h"
 #include "nodes/api/request.h"
 #include "nodes/api/shared_bans.h"
+#include "nodes/runtime/token_scope.h"
 #include "nodes/services/admission/guard.h"
 #include "nodes/services/forwarding/view_guard.h"
 #include "nodes/services/relays/relays.h"
@@ -50,13 +52,24 @@ bool api_has_right(const struct api_request *req, enum api_right right)
     return req->who.role >= least[right];
 }
 
-/* The scope that a token needs; log-ins have all. */
-static const char *scope_of(enum api_right right)
+static bool check_scope(struct api_request *req, const struct account_identity *id)
 {
-    if (right == API_USER) {
-        return "account";
+    enum token_scope accepted[TOKEN_SCOPES];
+    const size_t n = endpoint_scopes(req->endpoint, accepted);
+    if (n == 0 || token_has_scope(id, accepted[n - 1])) {
+        return true;
     }
-    return is_of_channel(right) ? "channel" : "admin";
+    req->who.has_narrow_scope = true;
+    char text[160];
+    struct strbuf names = strbuf_over(text, sizeof(text));
+    for (size_t i = 0; i < n; i++) {
+        if (token_has_scope(id, accepted[i])) {
+            return true;
+        }
+        strbuf_printf(&names, "%s'%s'", i > 0 ? " or " : "", token_scope_names[accepted[i]]);
+    }
+    api_error(req, 403, "forbidden", "this token lacks the scope %s", text);
+    return false;
 }
 
 bool api_require_session(struct api_request *req)
@@ -220,7 +233,7 @@ static void refuse_login(struct api_request *req, const char *text)
 
 static bool identify(struct api_request *req, const struct pass *credential)
 {
-    const char *token = credential->token, *scope = scope_of(req->endpoint->right);
+    const char *token = credential->token;
     struct account_identity id;
     int rc = pass_find_user(req->views, credential, &id);
     if (rc == WEIR_EAUTH) {
@@ -233,12 +246,8 @@ static bool identify(struct api_request *req, const struct pass *credential)
     req->who.session = account_has_scope(&id, ACCOUNT_SESSION);
     memcpy(req->who.user, id.user.name, sizeof(req->who.user));
     account_secret_hash(token, req->who.token);
-    if (req->endpoint->scope != NULL && !account_has_scope(&id, scope)) {
-        scope = req->endpoint->scope;
-    }
-    if (!req->who.session && !account_has_scope(&id, scope)) {
-        api_error(req, 403, "forbidden", "this token lacks the scope '%s'", scope);
-    } else if (pass_is_limited(credential) && !endpoint_takes_pass(req->endpoint)) {
+    if (check_scope(req, &id) && pass_is_limited(credential) &&
+        !endpoint_takes_pass(req->endpoint)) {
         api_error(req, 403, PASS_REFUSAL_CODE, PASS_REFUSAL_TEXT);
     }
     return !req->answered;

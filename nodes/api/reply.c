@@ -1,7 +1,9 @@
 /* Answers of the API. */
+#include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/metrics.h"
 #include "base/text/strbuf.h"
@@ -176,6 +178,20 @@ void api_error(struct api_request *req, int status, const char *code, const char
     json_t *message = api_message(fmt, args);
     va_end(args);
     api_reply(req, status, JSON_OBJECT(JSON_TEXT("error", code), JSON_TAKE("message", message)));
+}
+
+void api_error_for(struct api_request *req, int64_t wait_ms, int status, const char *code,
+                   const char *fmt, ...)
+{
+    char header[48];
+    va_list args;
+    (void)snprintf(header, sizeof(header), "Retry-After: %" PRId64 "\r\n",
+                   MAX((wait_ms + 999) / 1000, 1));
+    va_start(args, fmt);
+    json_t *message = api_message(fmt, args);
+    va_end(args);
+    reply(req, status, JSON_OBJECT(JSON_TEXT("error", code), JSON_TAKE("message", message)),
+          READABLE, header);
 }
 
 void api_error_later(struct api_request *req, uint64_t us, int status, const char *code,

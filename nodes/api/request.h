@@ -42,6 +42,7 @@ struct api_who {
     enum account_role channel_role; /* without the one in the cluster */
     int64_t since_ms;               /* of the log-in */
     bool session;                   /* a log-in, not a token of a program */
+    bool has_narrow_scope;          /* the token lacks the scope of the row's right */
     uint8_t token[ACCOUNT_HASH_SIZE];
 };
 
@@ -173,6 +174,9 @@ bool api_within_budget(struct api_request *req);
 /* {"error": code, "message": text} */
 void api_error(struct api_request *req, int status, const char *code, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
+/* The same for a 429 or 503 whose cause ends after a known time. It says so in Retry-After. */
+void api_error_for(struct api_request *req, int64_t wait_ms, int status, const char *code,
+                   const char *fmt, ...) __attribute__((format(printf, 5, 6)));
 /* Such a message, made safe to show. */
 json_t *api_message(const char *fmt, va_list args) __attribute__((format(printf, 1, 0)));
 /* Sleeps, and then answers with an error. */

@@ -121,7 +121,9 @@ struct endpoint {
     /* A row for API_USER first catches up with all of `private`, unless it sets this. Set it only
      * if neither the answer nor a check depends on that topic. */
     bool ignores_private;
-    const char *scope; /* of a token that is also enough, beside the scope of the right */
+    /* Between blanks: the scopes of a token that are also enough, beside the scope of the right
+     * (nodes/runtime/token_scope.h). */
+    const char *scopes;
 };
 #define API_ROW(method, path, right, place, caching, run, takes, returns, ...)                     \
     {method, path, right, place, caching, run, takes, returns, .about = __VA_ARGS__}

@@ -75,7 +75,7 @@ static void put_cluster_role(struct api_request *req)
 
 const struct endpoint api_roles[] = {
     API_ROW("GET", "/api/channels/NAME/roles", API_MODERATOR, AT_HOME, UNCACHED, get_roles, NULL,
-            "RoleList", "who has which role"),
+            "RoleList", "who has which role", .scopes = "read moderate"),
     API_ROW(
         "PUT", "/api/channels/NAME/roles/ID", API_OWNER, AT_HOME, NO_PURGE, put_role,
         TAKES(REQUIRED("role", STRING, ONE_OF("", "vip", "moderator", "editor"), .code = "role")),

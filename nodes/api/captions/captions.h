@@ -5,8 +5,6 @@
 #include "nodes/api/request.h"
 #include "views/captions/captions.h"
 
-#define CAPTIONS_SCOPE "captions"
-
 /* False: the request was answered. */
 bool captions_read_language(struct api_request *req, const char *given,
                             char ret_tag[CUE_LANGUAGE_MAX + 1]);

@@ -141,6 +141,6 @@ const struct endpoint api_live_captions[] = {
                   OPTIONAL("duration_ms", INTEGER, .min = 1, .max = CUE_DURATION_MS_MAX, DEFERRED)),
             "{id, language, text}",
             "adds a cue to the live stream, or replaces the one with this id", .pass = true,
-            .catch_up = WITH_LIFECYCLE, .scope = CAPTIONS_SCOPE),
+            .catch_up = WITH_LIFECYCLE, .scopes = "captions"),
     {0},
 };

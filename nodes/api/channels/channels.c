@@ -302,7 +302,7 @@ const struct endpoint api_channels[] = {
             "201 ChannelTexts", "creates a channel of the user", .pass = true),
     API_ROW("POST", "/api/channels/NAME", API_EDITOR, AT_HOME, NO_PURGE, channel_change,
             TAKES(CHANNEL_FIELDS), "ChannelTexts", "changes a channel", .pass = true,
-            .limit = LIMIT_CHANNEL_CHANGES),
+            .limit = LIMIT_CHANNEL_CHANGES, .scopes = "title"),
     API_ROW("POST", "/api/channels/NAME/key", API_OWNER, AT_HOME, NO_PURGE, post_key, NULL,
             "201 NewKey",
             "replaces the stream key, which ends a stream with the old one; it is shown only now",

@@ -146,13 +146,13 @@ static void get_viewers(struct api_request *req)
 
 const struct endpoint api_health[] = {
     API_ROW("GET", "/api/channels/NAME/health", API_EDITOR, AT_HOME, UNCACHED, get_health, NULL,
-            "StreamHealth", "what the encoder sends, and what to improve"),
+            "StreamHealth", "what the encoder sends, and what to improve", .scopes = "read"),
     API_ROW("GET", "/api/channels/NAME/viewers", API_EDITOR, AT_HOME, UNCACHED, get_viewers,
             TAKES(OPTIONAL("broadcast", STRING)), "Viewers",
-            "people watching over the time of a broadcast"),
+            "people watching over the time of a broadcast", .scopes = "read"),
     API_ROW("GET", "/api/channels/NAME/activity", API_MODERATOR, AT_HOME, UNCACHED, activity_get,
             NULL, "ActivityList",
             "the newest events of the last day; a purchase is one `sub`, `gifts` or `tip`",
-            .catch_up = WITH_LIFECYCLE),
+            .catch_up = WITH_LIFECYCLE, .scopes = "read moderate"),
     {0},
 };

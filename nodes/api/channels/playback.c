@@ -69,7 +69,8 @@ static void get_sums(struct api_request *req)
 const struct endpoint api_playback[] = {
     API_ROW("GET", "/api/channels/NAME/playback", API_EDITOR, AT_HOME, UNCACHED, get_sums, NULL,
             "RecentPlayback",
-            "stalls, start time and errors of the channel's players in the last hour"),
+            "stalls, start time and errors of the channel's players in the last hour",
+            .scopes = "read"),
     API_ROW("GET", "/api/admin/playback", API_OPERATOR, AT_ANY, UNCACHED, get_sums, NULL,
             "RecentPlayback", "stalls, start time and errors of all players in the last hour"),
     {0},

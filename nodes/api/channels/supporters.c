@@ -91,9 +91,9 @@ static void get_subscribers(struct api_request *req)
 const struct endpoint api_supporters[] = {
     API_ROW("GET", "/api/channels/NAME/followers", API_OWNER, AT_HOME, UNCACHED, get_followers,
             TAKES(PAGE_FIELDS), "Paged & {followers: Follower[]}", "who follows the channel",
-            .catch_up = WITH_LIFECYCLE),
+            .catch_up = WITH_LIFECYCLE, .scopes = "read"),
     API_ROW("GET", "/api/channels/NAME/subscribers", API_OWNER, AT_HOME, UNCACHED, get_subscribers,
             TAKES(PAGE_FIELDS), "Paged & {subscribers: Subscriber[]}",
-            "the channel's current subscribers"),
+            "the channel's current subscribers", .scopes = "read"),
     {0},
 };

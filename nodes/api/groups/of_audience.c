@@ -123,6 +123,6 @@ const struct endpoint api_audience_groups[] = {
     API_ROW("POST", "/api/me/guest-list", API_USER, AT_ANY, NO_PURGE, post_guest_list,
             TAKES(USER_LIST_FILE), "GuestList",
             "turns a list or a CSV file into the `guests` of an audience; it stores nothing",
-            .limit = LIMIT_GROUP_CHANGES, .ignores_private = true, .scope = "channel"),
+            .limit = LIMIT_GROUP_CHANGES, .ignores_private = true, .scopes = "channel"),
     {0},
 };

@@ -89,12 +89,13 @@ static void delete_ban(struct api_request *req)
 
 const struct endpoint api_bans[] = {
     API_ROW("GET", "/api/channels/NAME/bans", API_MODERATOR, AT_HOME, UNCACHED, get_bans,
-            TAKES(AFTER_FIELD), "BanList", "banned users, by name"),
+            TAKES(AFTER_FIELD), "BanList", "banned users, by name", .scopes = "moderate"),
     API_ROW("PUT", "/api/channels/NAME/bans/ID", API_MODERATOR, AT_HOME, NO_PURGE, put_ban,
             TAKES(OPTIONAL("seconds", INTEGER, .max = SECONDS_MAX),
                   OPTIONAL("reason", STRING, .max = CHAT_REASON_MAX)),
-            "{user, seconds: int}", "bans the user ID from the chat", .pass = true),
+            "{user, seconds: int}", "bans the user ID from the chat", .pass = true,
+            .scopes = "moderate"),
     API_ROW("DELETE", "/api/channels/NAME/bans/ID", API_MODERATOR, AT_HOME, NO_PURGE, delete_ban,
-            NULL, "{user}", "ends the ban", .pass = true),
+            NULL, "{user}", "ends the ban", .pass = true, .scopes = "moderate"),
     {0},
 };

@@ -313,7 +313,7 @@ static void delete_report(struct api_request *req)
 const struct endpoint api_reports[] = {
     API_ROW("POST", "/api/reports", API_USER, AT_CHOSEN, NO_PURGE, post_reports, report_fields,
             "201 {id}", "reports a channel, a user or a chat message to the staff, once",
-            .pass = true),
+            .pass = true, .scopes = "moderate"),
     API_ROW("POST", "/api/reports/anonymous", API_ANYONE, AT_CHOSEN, NO_PURGE, post_anonymous,
             TAKES(REQUIRED("channel", STRING),
                   REQUIRED("reason", STRING, .min = 1, .max = CHAT_REASON_MAX, PRINTABLE),

@@ -238,7 +238,7 @@ const struct endpoint api_broadcasts[] = {
             "Purge & {channel, deleted, kept_reruns?: bool}",
             "deletes a recording on every node, without the trash; its reruns lose that video, "
             "unless `keep_reruns` is true",
-            .pass = true),
+            .pass = true, .scopes = "videos"),
     API_ROW("POST", "/api/admin/channels/NAME/end", API_STAFF, AT_HOME, PURGES, post_end,
             TAKES(REASON_FIELD, OPTIONAL("hold", FLAG)), "{channel, broadcast, hold?: bool}",
             "ends the running broadcast; unless `hold` is false, encoders stay refused while they "

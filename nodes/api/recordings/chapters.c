@@ -121,10 +121,11 @@ const struct endpoint api_recording_chapters[] = {
     API_ROW("PUT", "/api/channels/NAME/broadcasts/ID/chapters", API_EDITOR, AT_HOME, PURGES,
             put_chapters, TAKES(REQUIRED("chapters", STRINGS, .items_max = DETAILS_CHAPTERS_MAX)),
             "{broadcast}", "replaces a recording's chapters; each looks like `1:02:03 Title`",
-            .pass = true, .limit = LIMIT_VIDEO_EDITS, .catch_up = WITH_LIFECYCLE),
+            .pass = true, .limit = LIMIT_VIDEO_EDITS, .catch_up = WITH_LIFECYCLE,
+            .scopes = "videos"),
     API_ROW("DELETE", "/api/channels/NAME/broadcasts/ID/chapters", API_EDITOR, AT_HOME, PURGES,
             delete_chapter, TAKES(REQUIRED("at_ms", INTEGER, .max = RECORDING_MS_MAX)),
             "{broadcast}", "removes the chapter that starts at `at_ms`, and keeps its video",
-            .pass = true, .limit = LIMIT_CHANNEL_CHANGES),
+            .pass = true, .limit = LIMIT_CHANNEL_CHANGES, .scopes = "videos"),
     {0},
 };

@@ -228,7 +228,7 @@ const struct api_home_step home_purges = {.name = "purges",
 
 const struct endpoint api_storage[] = {
     API_ROW("GET", "/api/channels/NAME/storage", API_EDITOR, AT_HOME, UNCACHED, get_storage, NULL,
-            "StorageUse", "sizes and limits of recordings and clips"),
+            "StorageUse", "sizes and limits of recordings and clips", .scopes = "read videos"),
     API_ROW("PUT", "/api/channels/NAME/storage", API_OWNER, AT_HOME, NO_PURGE, put_limits,
             TAKES(OPTIONAL("retain_days", INTEGER, .max = DAYS_MAX, DEFERRED),
                   OPTIONAL("retain_mib", INTEGER), OPTIONAL("clips", FLAG),

@@ -111,10 +111,11 @@ static void get_months(struct api_request *req)
 const struct endpoint api_statistics[] = {
     API_ROW("GET", "/api/channels/NAME/statistics/broadcasts", API_OWNER, AT_HOME, UNCACHED,
             get_broadcasts, TAKES(PAGE_FIELDS), "Paged & {broadcasts: BroadcastFigures[]}",
-            "watch time, viewers, follows and income of each broadcast",
-            .catch_up = WITH_LIFECYCLE),
+            "watch time, viewers, follows and income of each broadcast", .catch_up = WITH_LIFECYCLE,
+            .scopes = "read"),
     API_ROW("GET", "/api/channels/NAME/statistics/months", API_OWNER, AT_HOME, UNCACHED, get_months,
             TAKES(PAGE_FIELDS), "Paged & {months: MonthFigures[]}",
-            "watch time, viewers, follows and income of each month", .catch_up = WITH_LIFECYCLE),
+            "watch time, viewers, follows and income of each month", .catch_up = WITH_LIFECYCLE,
+            .scopes = "read"),
     {0},
 };
