@@ -86,6 +86,7 @@ struct api_request {
     uint64_t work_ns;
     bool is_incomplete;   /* its answer leaves out a partition */
     bool may_have_stored; /* a record, by itself or through a call */
+    bool may_have_acted;  /* in another way: at a home, another node or a provider */
 
     enum verdict verdict; /* of the last record */
     int64_t detail;       /* of its event */

@@ -121,6 +121,9 @@ struct endpoint {
     /* A row for API_USER first catches up with all of `private`, unless it sets this. Set it only
      * if neither the answer nor a check depends on that topic. */
     bool ignores_private;
+    /* The handler recognises a repeat by itself, such as by a nonce. So a request with an
+     * Idempotency-Key runs again while its outcome is unknown (nodes/api/idempotency/once.h). */
+    bool detects_repeats;
     /* Between blanks: the scopes of a token that are also enough, beside the scope of the right
      * (nodes/runtime/token_scope.h). */
     const char *scopes;
