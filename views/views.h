@@ -56,7 +56,8 @@ extern const char *const view_topic_names[VIEW_TOPICS];
     X(VERDICT_SUSPENDED, 21, "suspended")                                                          \
     X(VERDICT_CLOSED, 22, "closed")                                                                \
     X(VERDICT_FILTERED, 23, "filtered")                                                            \
-    X(VERDICT_JOURNAL_OPEN, 24, "journal_open")
+    X(VERDICT_JOURNAL_OPEN, 24, "journal_open")                                                    \
+    X(VERDICT_NONCE_USED, 25, "nonce_used")
 #define X(name, value, text) name = value,
 enum verdict { VERDICT_MAP(X) };
 #undef X

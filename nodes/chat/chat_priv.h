@@ -123,6 +123,7 @@ struct conn {
     bool lacks_shown_name; /* known to have none (shown_names.h) */
     uint16_t window_s;     /* low bits of the second that n_commands counts */
     uint16_t n_commands;
+    uint16_t n_messages; /* among those */
 };
 
 struct rate_slot {

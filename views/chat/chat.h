@@ -4,13 +4,15 @@
  *
  * A message is rejected when
  * - its author is banned at that offset (VERDICT_BANNED);
- * - the same user sent the same nonce within the kept history (VERDICT_DUPLICATE);
+ * - the same user sent the same nonce within the kept history (VERDICT_DUPLICATE), or from
+ *   VIEW_RULES_16 on has used it for another message (VERDICT_NONCE_USED);
  * - it comes sooner after its author's last one than the room's slow mode allows (VERDICT_SLOW; not
  *   the owner's);
  * - another setting of the room forbids it (settings.h);
  * - it comes too fast (VERDICT_RATE): GCRA on append time, one message per CHAT_RATE_MS with a
  *   tolerance of CHAT_BURST messages. The tolerance absorbs jitter between a gateway's clock and
- *   the partition's. A user on several gateways still gets one user's rate.
+ *   the partition's. A user on several gateways still gets one user's rate. Exempt authors have a
+ *   higher one.
  *
  * A ban is rejected when the current one ends later (VERDICT_EXISTS; since VIEW_RULES_2): only an
  * unban shortens it. Bans and slow mode use append time. Slow mode counts from the author's last
@@ -41,6 +43,11 @@
 #define CHAT_SLOW_SECONDS_MAX    3600u
 #define CHAT_RATE_MS             1000
 #define CHAT_BURST               3
+/* The rate of exempt authors, from CHAT_TEAM_RULES on: so many messages at once, and then one in
+ * each interval. */
+#define CHAT_TEAM_MESSAGES 100
+#define CHAT_TEAM_RATE_MS  300
+#define CHAT_TEAM_RULES    VIEW_RULES_16
 /* A room keeps at least CHAT_KEPT_MIN of its newest accepted records of every kind, so that clients
  * can resume, and at most CHAT_KEPT_MAX; older ones are in the log. */
 #define CHAT_KEPT_MIN 10000
