@@ -64,6 +64,7 @@ struct api_request {
     char name[NAME_LEN_MAX + 1], id[ENDPOINT_ID_SIZE]; /* NAME and ID of the path */
     struct api_who who;                                /* unless the endpoint is for anyone */
     json_t *body;             /* an object, if the endpoint takes members */
+    json_t *ignored_fields;   /* their names, for the answer; NULL: none */
     struct account_user user; /* that the request is about: api_find_user */
     json_t *prepared;         /* api_prepare */
     bool answered;
