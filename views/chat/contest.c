@@ -7,10 +7,6 @@
 #include "views/chat/fold.h"
 #include "views/chat/room.h"
 
-#define SECONDS_MAX 1800
-#define TITLE_MAX   400 /* bytes */
-#define OPTION_MAX  160
-
 static bool is(const char *text, const char *word)
 {
     return strcmp(text, word) == 0;
@@ -95,10 +91,11 @@ static int contest_show(struct chat_fold *f, const Weir__ChatContest *c)
 static bool contest_valid(const Weir__ChatContest *m)
 {
     bool valid = (is(m->kind, "poll") || is(m->kind, "prediction")) && name_valid(m->by) &&
-                 m->title[0] != '\0' && text_valid_within(m->title, TITLE_MAX) && m->seconds >= 1 &&
-                 m->seconds <= SECONDS_MAX && m->n_options >= 2 && m->n_options <= CHAT_OPTIONS_MAX;
+                 m->title[0] != '\0' && text_valid_within(m->title, CHAT_QUESTION_MAX) &&
+                 m->seconds >= 1 && m->seconds <= CHAT_CONTEST_SECONDS_MAX && m->n_options >= 2 &&
+                 m->n_options <= CHAT_OPTIONS_MAX;
     for (size_t i = 0; valid && i < m->n_options; i++) {
-        valid = m->options[i][0] != '\0' && text_valid_within(m->options[i], OPTION_MAX);
+        valid = m->options[i][0] != '\0' && text_valid_within(m->options[i], CHAT_OPTION_MAX);
     }
     return valid;
 }

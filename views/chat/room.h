@@ -5,20 +5,23 @@
 
 #include "views/chat/record.h"
 
-#define CHAT_HELD_MAX          500 /* per room */
-#define CHAT_HELD_PER_USER_MAX 3
-#define CHAT_FILTERS_MAX       200
-#define CHAT_REGEXES_MAX       20
-#define CHAT_PATTERN_MAX       200 /* bytes, also of an exception */
-#define CHAT_EXCEPTIONS_MAX    10
-#define CHAT_BAN_LISTS_MAX     10
-#define CHAT_EMOTES_MAX        100
-#define CHAT_EMOTE_NAME_MAX    20
-#define CHAT_OPTIONS_MAX       10
-#define CHAT_STAKE_MAX         250000
-#define CHAT_WATCH_MS          300000
-#define CHAT_WATCH_POINTS      10
-#define CHAT_CARD_MESSAGES     50
+#define CHAT_HELD_MAX            500 /* per room */
+#define CHAT_HELD_PER_USER_MAX   3
+#define CHAT_FILTERS_MAX         200
+#define CHAT_REGEXES_MAX         20
+#define CHAT_PATTERN_MAX         200 /* bytes, also of an exception */
+#define CHAT_EXCEPTIONS_MAX      10
+#define CHAT_BAN_LISTS_MAX       10
+#define CHAT_EMOTES_MAX          100
+#define CHAT_EMOTE_NAME_MAX      20
+#define CHAT_QUESTION_MAX        400 /* bytes */
+#define CHAT_OPTION_MAX          160 /* bytes */
+#define CHAT_OPTIONS_MAX         10
+#define CHAT_CONTEST_SECONDS_MAX 1800
+#define CHAT_STAKE_MAX           250000
+#define CHAT_WATCH_MS            300000
+#define CHAT_WATCH_POINTS        10
+#define CHAT_CARD_MESSAGES       50
 
 struct chat_state {
     const Weir__ChatPin *pin;             /* NULL: none */
