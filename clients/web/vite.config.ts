@@ -1,3 +1,4 @@
+import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vite';
 import { texts } from './tools/texts/plugin.mjs';
 
@@ -25,6 +26,7 @@ function chunkFileNames({ moduleIds }: { moduleIds: string[] }) {
 
 export default defineConfig({
   plugins: [emoji, texts],
+  resolve: { alias: { 'weir-client': fileURLToPath(new URL('../js/src', import.meta.url)) } },
   build: {
     target: 'es2020',
     chunkSizeWarningLimit: 700,

@@ -228,8 +228,8 @@ build_page() {
 
 build_page_if_old() {
     local dist=clients/web/dist/index.html shapes=nodes/api/openapi/answers.shapes
-    if [ ! -f $dist ] || [ $shapes -nt $dist ] || [ -n "$(find clients/web -newer $dist -type f \
-        -not -path '*/node_modules/*' -not -path '*/dist/*' -not -name generated.d.ts \
+    if [ ! -f $dist ] || [ $shapes -nt $dist ] || [ -n "$(find clients/{web,js} -newer $dist \
+        -type f -not -path '*/node_modules/*' -not -path '*/dist/*' -not -name generated.d.ts \
         -print -quit)" ]; then
         (cd clients/web && npm run --silent build -- --logLevel warn)
         touch $dist

@@ -27,5 +27,5 @@ function rowOf({ name, requestBody, responses }: Operation): string {
 export function webTypes(): Output[] {
   const rows = operations.filter(({ name }) => /^(POST|PUT|DELETE) .api/.test(name)).map(rowOf);
   const text = `// prettier-ignore\nexport interface Routes {\n${rows.sort().join('')}}\n`;
-  return [section('clients/web/src/net/routes.d.ts', text)];
+  return [section('clients/js/src/api/routes.d.ts', text)];
 }

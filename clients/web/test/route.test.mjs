@@ -4,7 +4,7 @@ import { load } from './load.mjs';
 import { simulatedTime } from './time.mjs';
 
 const { Route } = await load('net/route.ts');
-const { otherOrigins, relayOrigins } = await load('net/origins.ts');
+const { otherOrigins, relayOrigins } = await load('../../js/src/net/origins.ts');
 const relay = (url) => ({ name: 'r', region: 'eu', public: url });
 
 test('a route uses its first relay that answers, then nodes, and returns later', async () => {

@@ -1,7 +1,7 @@
 // What several screens do.
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { siteName } from '../brand/brand';
-import { backoffMs } from '../net/backoff';
+import { backoffMs } from 'weir-client/net/backoff';
 
 /** The title of the window or tab. */
 export function useTitle(title: string | undefined): void {

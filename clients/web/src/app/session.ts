@@ -2,7 +2,7 @@
 import { effect, signal } from '@preact/signals';
 import { brand } from '../brand/brand';
 import { ask, askAt, type LoggedIn, type Me, type Pass } from '../net/api';
-import { backoffMs } from '../net/backoff';
+import { backoffMs } from 'weir-client/net/backoff';
 import * as nodes from '../net/nodes';
 import { cookieUser, forgetCookieUser, ownChannels, pass, replacements } from '../net/pass';
 import { explain } from '../parts/problem';

@@ -2,7 +2,7 @@
 // Each poll reaches the channel's home, so it reads the chat instead while anybody may.
 import { ask, type AlertList } from '../net/api';
 import { roomAlerts, type AlertSource } from './alerts';
-import type { RoomEvent } from './events';
+import type { RoomEvent } from 'weir-client/chat/events';
 
 const POLL_MS = 3000;
 const REFUSED_MS = 10_000;

@@ -2,7 +2,7 @@
 import { recall, remember } from '../app/store';
 import { t } from '../text';
 import { ChatClient } from './client';
-import type { RoomEvent, State } from './events';
+import type { RoomEvent, State } from 'weir-client/chat/events';
 import { noticeText } from './notices';
 
 export interface Alert {

@@ -3,7 +3,7 @@ import { day } from '../app/format';
 import { Icon } from '../parts/icon';
 import { Rows } from '../parts/list';
 import { t } from '../text';
-import type { Banned } from './events';
+import type { Banned } from 'weir-client/chat/events';
 import { askRoom, useRoomPages, type InRoom } from './hooks';
 
 export function Bans({ room, unban }: InRoom & { unban: (user: string) => void }) {

@@ -7,7 +7,7 @@ import { Icon } from '../parts/icon';
 import { userName } from '../app/session';
 import { SubscribeToChat } from '../parts/subscribe';
 import { t } from '../text';
-import type { Contest, Pin } from './events';
+import type { Contest, Pin } from 'weir-client/chat/events';
 import { useAct, useSecondsUntil, type InRoom } from './hooks';
 import { textNodes } from './line';
 

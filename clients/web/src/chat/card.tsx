@@ -7,7 +7,7 @@ import { Icon } from '../parts/icon';
 import { List } from '../parts/list';
 import { confirmRole } from '../audience/roles';
 import { t } from '../text';
-import type { Action, Banned, Message, Page } from './events';
+import type { Action, Banned, Message, Page } from 'weir-client/chat/events';
 import { askRoom, useAct, useEvents, type InRoom } from './hooks';
 
 const TIMEOUTS_S = [60, 600, 3600, 86_400, 604_800];

@@ -1,15 +1,15 @@
 // One room over WebSocket (docs/reference/chat.md). A connection that breaks is made again, at the next node when this one is gone, and goes on
 // behind the last offset seen: nothing is missed, nothing comes twice. What was not acknowledged is sent again under its nonce,
 // which the room counts once. The client also leaves a server that answers but delivers nothing, if another one has the room.
-import { backoffMs, jittered } from '../net/backoff';
+import { backoffMs, jittered } from 'weir-client/net/backoff';
 import { isSampled } from '../net/crowd';
 import * as delivery from '../net/delivery';
-import { Heartbeat } from '../net/heartbeat';
+import { Heartbeat } from 'weir-client/net/heartbeat';
 import * as nodes from '../net/nodes';
 import { cookieUser, ownChannels, pass, passFor, replacements } from '../net/pass';
-import { Stall, type Round } from '../net/stall';
+import { Stall, type Round } from 'weir-client/net/stall';
 import { ticketOf } from '../net/tickets';
-import type { Hint, RoomEvent } from './events';
+import type { Hint, RoomEvent } from 'weir-client/chat/events';
 import { Outbox, type Command, type Entry, type Refusal } from './outbox';
 import { askAtOwnAddress, PROTOCOL } from './own_address';
 import { serverWithRoom } from './probe';

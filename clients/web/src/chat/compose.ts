@@ -1,7 +1,7 @@
 // Where one writes: the login, the message box with its slow mode, and what waits to be sent or was refused.
 import { siteTime } from '../net/clock';
 import { Completion } from './complete';
-import type { Message } from './events';
+import type { Message } from 'weir-client/chat/events';
 import { parse, type Parsed } from './slash/parse';
 import { mayUse, type Slash } from './slash/table';
 import { faultText, isolated, unknownText } from './slash/words';

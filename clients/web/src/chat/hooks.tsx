@@ -5,7 +5,7 @@ import type { Result } from '../net/api';
 import { invalid } from '../parts/problem';
 import { usePages, type Load } from '../parts/use_list';
 import { ChatClient } from './client';
-import type { Page } from './events';
+import type { Page } from 'weir-client/chat/events';
 import { refusalText, RoomState } from './state';
 
 export interface InRoom {

@@ -5,7 +5,7 @@ import { loadPicture } from '../net/pictures';
 import type { IconName } from '../parts/icons';
 import { t } from '../text';
 import { withTierName } from '../tiers/names';
-import type { Badge, Message, Notice } from './events';
+import type { Badge, Message, Notice } from 'weir-client/chat/events';
 import { noticeText } from './notices';
 import type { RoomState } from './state';
 import { marked, pieces } from './text';

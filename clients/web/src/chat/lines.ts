@@ -1,7 +1,7 @@
 // The list of a room's events. It follows the newest one, except while somebody reads above, and stands still while a user has the
 // pointer or the keyboard on it: a click must meet the line it was meant for.
 import { siteTime } from '../net/clock';
-import type { RoomEvent } from './events';
+import type { RoomEvent } from 'weir-client/chat/events';
 import { messageLine, textNodes, tipLine, type LineActions } from './line';
 import { changedSetting, changedText } from './settings';
 import { noticeText } from './notices';

@@ -1,7 +1,7 @@
 // What the owner of a room does: each action is confirmed with a way to take it back, or said to wait for the connection, or to have
 // failed.
 import { siteTime } from '../net/clock';
-import type { RoomEvent } from './events';
+import type { RoomEvent } from 'weir-client/chat/events';
 import { SettingMenus } from './settings';
 import { refusalText } from './state';
 import { h, replace } from '../app/dom';

@@ -2,7 +2,7 @@
 import { money } from '../app/format';
 import { readsEnglish, t } from '../text';
 import { withTierName } from '../tiers/names';
-import type { Notice } from './events';
+import type { Notice } from 'weir-client/chat/events';
 
 const TIP = /^(\S+) tipped (\d+)\.?(\d*) ([A-Z]{3})(: .*)?$/su;
 const ANONYMOUS = 'Somebody';

@@ -1,7 +1,7 @@
 // Commands on their way to a room. Messages keep the order in which they were typed, and moderating actions theirs: of each kind the
 // next one goes out when the room has answered the one before. While there is no connection they wait. Nothing is dropped silently:
 // every command ends as done, refused or taken back.
-import { backoffMs } from '../net/backoff';
+import { backoffMs } from 'weir-client/net/backoff';
 
 export interface Command {
   type: 'send' | 'ban' | 'unban' | 'delete' | 'restore' | 'slow' | 'set';

@@ -13,7 +13,7 @@ import { Board } from './board';
 import { ChatClient } from './client';
 import { Compose } from './compose';
 import { Dialogs } from './dialogs';
-import type { RoomEvent } from './events';
+import type { RoomEvent } from 'weir-client/chat/events';
 import { Lines } from './lines';
 import { Moderation } from './moderation';
 import type { Command, Entry, Refusal } from './outbox';

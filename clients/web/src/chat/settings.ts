@@ -1,5 +1,5 @@
 // What the owner of a room can set. A new chat mode is a row here.
-import type { RoomEvent } from './events';
+import type { RoomEvent } from 'weir-client/chat/events';
 import { h, replace } from '../app/dom';
 import { span } from '../app/format';
 import { t } from '../text';

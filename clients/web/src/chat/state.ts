@@ -1,7 +1,7 @@
 // What a room shows beside its lines, as signals. The answer to `state` sets them, and events keep them current.
 import { computed, signal } from '@preact/signals';
 import { readsEnglish, t } from '../text';
-import type { Contest, Emote, Pin, RoomEvent, State } from './events';
+import type { Contest, Emote, Pin, RoomEvent, State } from 'weir-client/chat/events';
 import type { Refusal } from './outbox';
 import type { Outcome } from './questions';
 import { changedSetting } from './settings';

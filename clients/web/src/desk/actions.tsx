@@ -1,6 +1,6 @@
 // Entries of the moderation log.
 import { day, span } from '../app/format';
-import type { Action } from '../chat/events';
+import type { Action } from 'weir-client/chat/events';
 import { useAct, type InRoom } from '../chat/hooks';
 import { changedText } from '../chat/settings';
 import { Icon } from '../parts/icon';

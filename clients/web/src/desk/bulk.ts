@@ -1,5 +1,5 @@
 // The messages that a moderator can select, and one action on many of them.
-import type { Message, Page, RoomEvent } from '../chat/events';
+import type { Message, Page, RoomEvent } from 'weir-client/chat/events';
 import { refusalText, type RoomState } from '../chat/state';
 import { comparable } from '../text/forms';
 import { attempt, isOfTeam, request } from './sweep';

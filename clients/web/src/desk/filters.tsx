@@ -1,6 +1,6 @@
 // Filters, which can be tried first, and the bans of other channels.
 import { useState } from 'preact/hooks';
-import type { Filter, SharedBans } from '../chat/events';
+import type { Filter, SharedBans } from 'weir-client/chat/events';
 import { askRoom, useAct, useAnswer, type InRoom } from '../chat/hooks';
 import { nameOf } from '../chat/text';
 import { Field, TextField } from '../parts/field';

@@ -1,7 +1,7 @@
 // Messages that wait for a moderator.
 import { useState } from 'preact/hooks';
 import { number } from '../app/format';
-import type { Message } from '../chat/events';
+import type { Message } from 'weir-client/chat/events';
 import { useAct, useEvents, useTask, type InRoom } from '../chat/hooks';
 import { Icon } from '../parts/icon';
 import { List } from '../parts/list';

@@ -1,6 +1,6 @@
 // The moderation log, and undoing a moderator's actions in a time range.
 import { useState } from 'preact/hooks';
-import type { Action } from '../chat/events';
+import type { Action } from 'weir-client/chat/events';
 import { askRoom, useEvents, type InRoom } from '../chat/hooks';
 import { nameOf } from '../chat/text';
 import { Dialog } from '../parts/dialog';

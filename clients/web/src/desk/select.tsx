@@ -1,7 +1,7 @@
 // Selects many messages or people, and deletes, times out or bans them at once.
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { number, span } from '../app/format';
-import type { Message } from '../chat/events';
+import type { Message } from 'weir-client/chat/events';
 import { useTask, type InRoom } from '../chat/hooks';
 import { oneLine } from '../chat/text';
 import { Field } from '../parts/field';

@@ -1,5 +1,5 @@
 // Actions on many held messages. They are sent one by one, so each is in the log and can be undone.
-import type { Message, Page } from '../chat/events';
+import type { Message, Page } from 'weir-client/chat/events';
 import type { Outcome } from '../chat/questions';
 import { refusalText, type RoomState } from '../chat/state';
 import { sleep } from '../net/nodes';

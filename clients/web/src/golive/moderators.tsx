@@ -3,7 +3,7 @@ import { day } from '../app/format';
 import { toast } from '../app/toast';
 import { confirmRole } from '../audience/roles';
 import { ask, type RoleList } from '../net/api';
-import type { BodyOf } from '../net/requests';
+import type { BodyOf } from 'weir-client/api/requests';
 import { Field, SelectField } from '../parts/field';
 import { CustomForm, type Values } from '../parts/form';
 import { Rows } from '../parts/list';

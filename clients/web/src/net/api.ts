@@ -13,14 +13,14 @@ import type {
   Stream,
   StreamPage,
   Video,
-} from './generated';
+} from 'weir-client/api/generated';
 import { cookieUser } from './pass';
 import { PersonalAnswer } from './personal';
 import { noteTierSettings } from './tier_names';
 import { ticketOf } from './tickets';
 
 export * from './ask';
-export type * from './generated';
+export type * from 'weir-client/api/generated';
 
 /**
  * undefined: there is no such thing, or the visitor may not see it. Other failures throw. A refresh of public state may be a

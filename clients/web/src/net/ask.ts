@@ -1,9 +1,9 @@
 // Requests as the user who is logged in, to whichever node answers.
-import { backoffMs } from './backoff';
-import type { Failure } from './generated';
+import { backoffMs } from 'weir-client/net/backoff';
+import type { Failure } from 'weir-client/api/generated';
 import * as nodes from './nodes';
 import { cookieUser, pass, passFor } from './pass';
-import type { AnswerOf, BodyArgument, BodyOf, Change } from './requests';
+import type { AnswerOf, BodyArgument, BodyOf, Change } from 'weir-client/api/requests';
 import { withTicket } from './tickets';
 
 export type Result<T> =

@@ -1,5 +1,5 @@
 // Asking another server costs it a TLS handshake, so a large audience must not do that at once.
-import type { Round } from './stall';
+import type { Round } from 'weir-client/net/stall';
 
 /** So many viewers of a channel ask another server in round 0, and twice as many in each next. */
 const SAMPLE = 2000;

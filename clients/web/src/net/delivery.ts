@@ -2,9 +2,9 @@
 // /api/nodes steers it. Otherwise it is the node in use. Of the API, only refreshes of the
 // channel's state go there. The channel '' stands for the lists of the site.
 // A channel for which the page holds a ticket uses only trusted relays.
-import type { NodeAddresses, RelayAddress } from './generated';
+import type { NodeAddresses, RelayAddress } from 'weir-client/api/generated';
 import * as nodes from './nodes';
-import { relayOrigins } from './origins';
+import { relayOrigins } from 'weir-client/net/origins';
 import { cookieUser } from './pass';
 import { Route } from './route';
 import { channelOfRequest, channelOfVideo, isSitePrivate } from './tickets';

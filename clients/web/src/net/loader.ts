@@ -10,7 +10,7 @@ import Hls, {
   type LoaderResponse,
   type LoaderStats,
 } from 'hls.js';
-import { backoffMs } from './backoff';
+import { backoffMs } from 'weir-client/net/backoff';
 import * as delivery from './delivery';
 import { readiness } from './readiness';
 

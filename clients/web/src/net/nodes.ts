@@ -1,8 +1,8 @@
 // The node that this page talks to (origins.ts chooses it), and requests to it.
 import { signal } from '@preact/signals';
-import type { NodeAddresses } from './generated';
-import { backoffMs } from './backoff';
-import { Origins, otherOrigins, relayOrigins, type Probe } from './origins';
+import type { NodeAddresses } from 'weir-client/api/generated';
+import { backoffMs } from 'weir-client/net/backoff';
+import { Origins, otherOrigins, relayOrigins, type Probe } from 'weir-client/net/origins';
 import { passFor } from './pass';
 import { readiness } from './readiness';
 import { isSitePrivate, withTicket } from './tickets';

@@ -1,6 +1,6 @@
 // The servers that deliver one channel to this page: the relays to which it is steered, then nodes.
-import { backoffMs } from './backoff';
-import { Origins, type Probe } from './origins';
+import { backoffMs } from 'weir-client/net/backoff';
+import { Origins, type Probe } from 'weir-client/net/origins';
 
 const AWAY_CHECKS = 240; // ten minutes, as delivery.ts calls them
 const RETURNS_MAX = 5; // a relay that the nodes no longer list may still say that it is ready

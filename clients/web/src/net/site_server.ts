@@ -1,6 +1,12 @@
 // Where the page asks for the site's public data: at the server of the channel that it shows. On a
 // site with relays, that is a relay. A screen without a channel follows the channel ''.
-import type { Clock, NewsSignal, Stream, StreamChanges, StreamPage } from './generated';
+import type {
+  Clock,
+  NewsSignal,
+  Stream,
+  StreamChanges,
+  StreamPage,
+} from 'weir-client/api/generated';
 import * as delivery from './delivery';
 import * as nodes from './nodes';
 import { isSitePrivate, ticketOf } from './tickets';

@@ -1,7 +1,7 @@
 // The tickets that this page holds for protected channels (docs/streaming/audience.md), and how
 // addresses carry them.
 import { signal } from '@preact/signals';
-import type { Audience } from './generated';
+import type { Audience } from 'weir-client/api/generated';
 
 /** What a node has said is missing. `channel` is '' for a list of a private site. */
 export interface Refusal {

@@ -14,7 +14,7 @@ import {
 } from '../forms/field_errors';
 import { GroupContext, type Outcome } from '../forms/group';
 import { askUnchecked, type Result } from '../net/api';
-import type { AnswerOf, BodyOf, Change } from '../net/requests';
+import type { AnswerOf, BodyOf, Change } from 'weir-client/api/requests';
 import { t } from '../text';
 import { explain, fieldOf, Problem, type Why } from './problem';
 

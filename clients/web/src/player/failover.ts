@@ -4,7 +4,7 @@ import { isSampled } from '../net/crowd';
 import * as delivery from '../net/delivery';
 import { sleep } from '../net/nodes';
 import { readiness, type Readiness } from '../net/readiness';
-import { Stall, type Round } from '../net/stall';
+import { Stall, type Round } from 'weir-client/net/stall';
 import { positionAt } from './position';
 
 const PAUSES = { firstMs: 500, maxMs: 20_000, factor: 1.5 };

@@ -2,10 +2,10 @@
 // has no quorum (docs/reference/player.md).
 //
 //   LL-HLS --overdue--> trials --frames are ahead--> active --the playlist has caught up--> LL-HLS
-import { jittered } from '../net/backoff';
+import { jittered } from 'weir-client/net/backoff';
 import { isSampled } from '../net/crowd';
 import * as delivery from '../net/delivery';
-import { Stall, type Round } from '../net/stall';
+import { Stall, type Round } from 'weir-client/net/stall';
 import { Failover } from './failover';
 import { Line } from './instant/line';
 import { positionAt } from './position';

@@ -2,11 +2,11 @@
 import { useEffect, useRef } from 'preact/hooks';
 import { h } from '../app/dom';
 import { clock } from '../app/format';
-import type { Message, Notice } from '../chat/events';
+import type { Message, Notice } from 'weir-client/chat/events';
 import { messageLine } from '../chat/line';
 import { noticeText } from '../chat/notices';
 import { json, type ChatReplay } from '../net/api';
-import { backoffMs } from '../net/backoff';
+import { backoffMs } from 'weir-client/net/backoff';
 import { t } from '../text';
 import type { Timeline } from './timeline';
 

@@ -3,7 +3,7 @@ import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { siteCover } from '../brand/brand';
 import type { Stream } from '../net/api';
-import { backoffMs } from '../net/backoff';
+import { backoffMs } from 'weir-client/net/backoff';
 import { SiteImage } from '../parts/site_image';
 import { t } from '../text';
 import { noteAudience } from '../net/crowd';

@@ -1,6 +1,7 @@
-// Chooses the node that the page talks to. Every node serves everything. The page starts with the address it was loaded from and
-// changes to another node only when a request fails and that node answers, or when that node has video which this one lacks.
-import type { NodeAddress, RelayAddress } from './generated';
+// Chooses the node that a client talks to. Every node serves everything. The client starts at its
+// own address, which for a page is the one that it was loaded from. It changes to another node only
+// when a request fails and that node answers, or when that node has video which this one lacks.
+import type { NodeAddress, RelayAddress } from '../api/generated.js';
 
 /** Resolves when `origin` answers; rejects when it does not. */
 export type Probe = (origin: string, signal: AbortSignal) => Promise<unknown>;
@@ -43,8 +44,9 @@ export function relayOrigins(page: string, relays: RelayAddress[]): string[] {
 /**
  * Origins other than the page's own at which the page may reach nodes.
  *
- * `http` and `https` are addresses inside the cluster. A browser can reach it only if it loaded the page from such an address. Behind a proxy the
- * page uses public addresses. An https page leaves out http addresses, because browsers block them there.
+ * `http` and `https` are addresses inside the cluster. A client can reach them only if its own
+ * address is such a one. Behind a proxy it uses public addresses. A client of an https address
+ * leaves out http addresses: browsers block them there, and a token would travel unencrypted.
  *
  * A page that was loaded from a relay may also use other relays, and nodes on that relay's host.
  */
@@ -100,15 +102,15 @@ export class Origins {
     return this.all.includes(origin);
   }
 
-  /** Replaces the list of other nodes. One that is in use and no longer listed stays in use until it fails. */
+  /** Replaces the list of other nodes. The one in use stays until it fails, even if unlisted. */
   learn(others: string[]): void {
     this.all = [this.own, ...others];
     if (!this.has(this.current)) this.all.push(this.current);
   }
 
   /**
-   * A request to `from` failed. Looks for a node that answers and resolves once `current` is the one to ask next: true for another
-   * node, which has just answered; false when no other did.
+   * A request to `from` failed. Looks for a node that answers and resolves once `current` is the
+   * one to ask next: true for another node, which has just answered; false when no other did.
    */
   failed(from: string): Promise<boolean> {
     if (from === this.current) this.badUntil.set(from, Date.now() + AVOID_MS);
@@ -154,7 +156,7 @@ export class Origins {
     return [...ring.filter((o) => !isBad(o)), ...ring.filter(isBad)];
   }
 
-  /** The first that answers. The next one is asked when one fails or takes long, so an unreachable address costs little time. */
+  /** The first that answers. The next one is asked as soon as one fails or takes long. */
   private find(candidates: string[]): Promise<string | undefined> {
     const waiting = [...candidates];
     const cancel = new AbortController();

@@ -179,6 +179,9 @@ export interface Page<T> {
   more: boolean;
 }
 
-/** Not events of the room: the log, the held messages or a role have changed; one's own held message was reviewed. */
+/**
+ * These are not part of the room's sequence. The log, the held messages or a role have changed, or
+ * one's own held message was reviewed.
+ */
 export type Hint =
   { type: 'moderation' } | { type: 'role_changed' } | { type: 'reviewed'; allow: boolean };

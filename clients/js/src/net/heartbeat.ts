@@ -1,5 +1,6 @@
-// Decides when a connection is dead. Browsers delay the timers of background tabs by up to a minute and stop them while the machine
-// sleeps, so the clock alone proves nothing: only a ping that stays unanswered does.
+// Decides when a connection is dead. Browsers delay the timers of background tabs by up to a
+// minute, and a sleeping machine stops them. So the clock alone proves nothing: only a ping that
+// stays unanswered does.
 
 const QUIET_MS = 15_000;
 const ANSWER_MS = 8000;
@@ -36,7 +37,7 @@ export class Heartbeat {
 
   private expect(): void {
     this.wait(ANSWER_MS, () => {
-      // A late timer means that the page was suspended. The answer may have arrived and not been delivered yet.
+      // A late timer means that the client was suspended. The answer may be waiting.
       if (Date.now() > this.due + LATE_MS && !this.isSecond) {
         this.isSecond = true;
         this.check();

@@ -1,7 +1,7 @@
 // Times the search for a better server while the one in use delivers nothing.
 //
 //   delivering --begin--> stalled: round 0, round 1, ... after growing pauses --end--> delivering
-import { backoffMs, type Backoff } from './backoff';
+import { backoffMs, type Backoff } from './backoff.js';
 
 export interface Round {
   /** From 0. */

@@ -1,6 +1,6 @@
 // Finds the types of a change by its method and path. A path must keep its literal parts in its
 // type, so a variable needs `as const`.
-import type { Routes } from './routes';
+import type { Routes } from './routes.js';
 
 export type Change = 'POST' | 'PUT' | 'DELETE';
 

@@ -3,7 +3,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 
 const SOURCE = new URL('../../../nodes/api/openapi/answers.shapes', import.meta.url);
-const TARGET = new URL('../src/net/generated.d.ts', import.meta.url);
+const TARGET = new URL('../src/api/generated.d.ts', import.meta.url);
 const MEMBER_WITHOUT_SHAPE = /(?<=[{,]\s*)(\w+)\??(?=[,}])/g;
 
 const types = readFileSync(SOURCE, 'utf8')

@@ -1,5 +1,5 @@
 // The body and the response of each change. tools/docs writes them from the endpoints' rows.
-import type * as A from './generated';
+import type * as A from './generated.js';
 
 type Empty = Record<string, never>;
 
