@@ -120,10 +120,10 @@ struct conn {
     char display_name[NAME_LEN_MAX + 1];
     char token[ACCOUNT_SECRET_MAX]; /* checked at each use: it may be revoked */
     uint8_t n_subs, n_sends, format;
-    bool lacks_shown_name; /* known to have none (shown_names.h) */
-    uint16_t window_s;     /* low bits of the second that n_commands counts */
+    bool lacks_shown_name : 1; /* known to have none (shown_names.h) */
+    unsigned n_others : 7;     /* of n_commands, those that are no messages; it saturates */
+    uint16_t window_s;         /* low bits of the second that n_commands counts */
     uint16_t n_commands;
-    uint16_t n_messages; /* among those */
 };
 
 struct rate_slot {
