@@ -115,7 +115,7 @@ static bool make_draft(struct conn *c, struct request *r)
     chat_draft(&r->draft, r->room, r->command->body);
     bool has_by = protobuf_c_message_descriptor_get_field_by_name(body->descriptor, "by") != NULL;
     message_set_text(body, has_by ? "by" : "user", c->user);
-    if (!members_take(r->json, r->command->members, body, r->list)) {
+    if (!members_take(r->json, r->command->takes, body, r->list)) {
         request_wrong(c, r);
         return false;
     }

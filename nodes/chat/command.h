@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "nodes/chat/chat_priv.h"
+#include "nodes/runtime/field.h"
 #include "nodes/runtime/json/members.h"
 #include "nodes/runtime/json/out.h"
 
@@ -51,12 +52,28 @@ struct command {
     /* NULL: submits the draft. */
     void (*run)(struct conn *c, struct request *r);
     uint32_t level; /* of fold rules */
-    /* The draft gets these members, and the requesting user as `by`, or else as `user`. */
+    /* The draft gets those fields of `takes` that this body has and that are not DEFERRED, and the
+     * requesting user as `by`, or else as `user`. Only their types are checked before `run`. */
     Weir__ChatRecord__BodyCase body;
-    const char *members;
+    /* These three also make /api/asyncapi.json. schema/fields.txt describes the fields. */
+    const struct field *takes;
+    const char *returns; /* a name from schema/messages.shapes; NULL: `Ack` */
+    const char *about;
     /* Error texts for a wrong request, and for the verdicts of these names. */
     const char *usage, *exists, *not_found, *limit, *fenced;
 };
+#define ROOM_FIELDS  REQUIRED("room", STRING), OPTIONAL("ticket", STRING)
+#define IN_ROOM(...) TAKES(ROOM_FIELDS, __VA_ARGS__)
+#define ONLY_ROOM    TAKES(ROOM_FIELDS)
+#define USER_FIELD   REQUIRED("user", STRING)
+#define LONG_INTEGER .max = (INT64_MAX - 1)
+#define PAGE_FIELDS                                                                                \
+    OPTIONAL("before", INTEGER, .max = INT64_MAX),                                                 \
+        OPTIONAL("limit", INTEGER, .min = 1, .max = CHAT_HISTORY_MAX)
+#define FILTER_FIELDS                                                                              \
+    REQUIRED("pattern", STRING, .min = 1, .max = CHAT_PATTERN_MAX), OPTIONAL("regex", FLAG),       \
+        OPTIONAL("exceptions", STRINGS, .max = CHAT_PATTERN_MAX, .items_max = CHAT_EXCEPTIONS_MAX)
+
 /* One table per file, each ended by an empty row. */
 extern const struct command commands_room[], commands_send[], commands_moderation[],
     commands_lists[], commands_community[], commands_person[], commands_trial[];
@@ -67,6 +84,17 @@ static inline bool command_is_forwarded(const struct command *command)
 {
     return (command->needs & (NEEDS_USER | RUNS_ON_NODE | RUNS_ON_NODE_FOR_USERS)) != 0;
 }
+
+/* --- schema/fields.c. The request's row must declare the field. Null counts as absent. */
+/* True when the field is absent, or has the type and the limits of its row. */
+bool request_fits(const struct request *r, const char *name);
+bool request_has(const struct request *r, const char *name);
+/* False: it does not fit. */
+bool request_number(const struct request *r, const char *name, int64_t absent, int64_t *ret_value);
+/* "" when absent. NULL: it does not fit. */
+const char *request_text(const struct request *r, const char *name);
+/* A value of another type counts as absent. */
+bool request_flag(const struct request *r, const char *name, bool absent);
 
 /* --- command.c. Where they return false, the client got an error. */
 void request_wrong(struct conn *c, const struct request *r);

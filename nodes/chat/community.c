@@ -9,6 +9,11 @@
 
 #define CONTEST_USAGE                                                                              \
     "expected a title (400 bytes), 2 to 10 options (160 bytes each) and 1 to 1800 seconds"
+#define CONTEST_FIELDS                                                                             \
+    REQUIRED("title", STRING, .min = 1, .max = CHAT_QUESTION_MAX),                                 \
+        REQUIRED("options", STRINGS, .min = 1, .max = CHAT_OPTION_MAX,                             \
+                 .items_max = CHAT_OPTIONS_MAX),                                                   \
+        REQUIRED("seconds", INTEGER, .min = 1, .max = CHAT_CONTEST_SECONDS_MAX)
 
 struct state_out {
     struct chat *chat;
@@ -103,8 +108,7 @@ static void do_contest(struct conn *c, struct request *r)
 
 static void do_decide(struct conn *c, struct request *r)
 {
-    if (strcmp(r->draft.decide.status, "resolved") == 0 &&
-        !json_is_integer(json_object_get(r->json, "winner"))) {
+    if (strcmp(r->draft.decide.status, "resolved") == 0 && !request_has(r, "winner")) {
         request_wrong(c, r);
     } else {
         request_submit(c, r);
@@ -169,27 +173,43 @@ static void do_test_alert(struct conn *c, struct request *r)
 }
 
 const struct command commands_community[] = {
-    {"state", NEEDS_TIME | RUNS_ON_NODE_FOR_USERS | WRITES_NOTHING, .run = request_state},
-    {"poll", NEEDS_MODERATOR, do_contest, VIEW_RULES_6, CHAT_BODY(CONTEST), "title options seconds",
+    {"state", NEEDS_TIME | RUNS_ON_NODE_FOR_USERS | WRITES_NOTHING, .run = request_state,
+     .takes = ONLY_ROOM, .returns = "State",
+     .about =
+         "Reads the user's standing in a room, and the room's pin, poll, prediction and emotes."},
+    {"poll", NEEDS_MODERATOR, do_contest, VIEW_RULES_6, CHAT_BODY(CONTEST),
+     .takes = IN_ROOM(CONTEST_FIELDS), .about = "Starts a poll. The room gets `poll`.",
      .usage = CONTEST_USAGE, .exists = "another poll is open"},
     {"prediction", NEEDS_MODERATOR, do_contest, VIEW_RULES_6, CHAT_BODY(CONTEST),
-     "title options seconds", .usage = CONTEST_USAGE,
-     .exists = "resolve or cancel the last prediction first"},
-    {"vote", NEEDS_MEMBER | NEEDS_PACE, NULL, VIEW_RULES_6, CHAT_BODY(VOTE), "id option points?",
+     .takes = IN_ROOM(CONTEST_FIELDS), .about = "Starts a prediction. The room gets `prediction`.",
+     .usage = CONTEST_USAGE, .exists = "resolve or cancel the last prediction first"},
+    {"vote", NEEDS_MEMBER | NEEDS_PACE, NULL, VIEW_RULES_6, CHAT_BODY(VOTE),
+     .takes = IN_ROOM(REQUIRED("id", INTEGER, LONG_INTEGER), REQUIRED("option", INTEGER),
+                      OPTIONAL("points", INTEGER, .max = CHAT_STAKE_MAX)),
+     .about = "Votes in a poll, or stakes points in a prediction.",
      .usage = "expected id, option (from 0), and in a prediction 1 to 250000 points",
      .exists = "you have already chosen", .not_found = "this poll or prediction is not open",
      .limit = "you do not have so many points"},
-    {"decide", NEEDS_MODERATOR, do_decide, VIEW_RULES_6, CHAT_BODY(DECIDE), "id status winner?",
+    {"decide", NEEDS_MODERATOR, do_decide, VIEW_RULES_6, CHAT_BODY(DECIDE),
+     .takes = IN_ROOM(REQUIRED("id", INTEGER, LONG_INTEGER),
+                      REQUIRED("status", STRING, ONE_OF("closed", "cancelled", "resolved")),
+                      OPTIONAL("winner", INTEGER)),
+     .about = "Ends a poll or a prediction. The room gets `poll` or `prediction`.",
      .usage = "expected id and status: closed, cancelled, or for a prediction resolved with winner "
               "(from 0)",
      .exists = "this is already decided", .not_found = "there is no such poll or prediction",
      .fenced = "you have staked points: another moderator must choose the winner"},
-    {"watch", NEEDS_MEMBER | NEEDS_PACE, do_watch, VIEW_RULES_6, CHAT_BODY(WATCH), "",
+    {"watch", NEEDS_MEMBER | NEEDS_PACE, do_watch, VIEW_RULES_6, CHAT_BODY(WATCH),
+     .takes = ONLY_ROOM, .about = "Claims the points for five minutes in a live channel's room.",
      .not_found = "points are earned in the room of a live channel"},
-    {"raid", NEEDS_OWNER, do_raid, VIEW_RULES_6, CHAT_BODY(RAID), "channel",
+    {"raid", NEEDS_OWNER, do_raid, VIEW_RULES_6, CHAT_BODY(RAID),
+     .takes = IN_ROOM(REQUIRED("channel", STRING)),
+     .about =
+         "Takes the viewers to another channel. This room gets `raid`, and the other one `raided`.",
      .usage = "channel must be another channel", .exists = "wait a minute between raids",
      .not_found = "there is no such channel", .fenced = "this channel does not accept your raid"},
     {"test_alert", NEEDS_MODERATOR | NEEDS_PACE, do_test_alert, VIEW_RULES_10, CHAT_BODY(COPY),
-     .members = ""},
+     .takes = ONLY_ROOM,
+     .about = "Sends the event `test_alert`, which only alert overlays should show."},
     {0},
 };

@@ -13,11 +13,11 @@
 static struct pass credential_of(const struct conn *c, const struct request *r)
 {
     struct pass pass = {0};
-    const char *text = member_text(r->json, "token");
+    const char *text = request_text(r, "token");
     if (text != NULL) {
         pass_parse(c->chat->node, text, &pass);
     }
-    pass.is_untrusted_cookie = json_is_true(json_object_get(r->json, "untrusted_cookie"));
+    pass.is_untrusted_cookie = request_flag(r, "untrusted_cookie", false);
     return pass;
 }
 
@@ -117,18 +117,18 @@ static int join(struct conn *c, const struct request *r, const struct room_info 
                 struct source_wait *wait)
 {
     struct joining joining = {.format = c->format,
-                              .wants_stalls = json_is_true(json_object_get(r->json, "stalls"))};
+                              .wants_stalls = request_flag(r, "stalls", false)};
     struct history history = {.room = r->room, .before = SOURCE_NEWEST};
     int64_t n_earlier;
-    if (!member_number(r->json, "after", -1, INT64_MAX - 1, NO_OFFSET, &joining.after) ||
-        !member_number(r->json, "history", 0, CHAT_HISTORY_MAX, 0, &n_earlier)) {
+    if (!request_number(r, "after", NO_OFFSET, &joining.after) ||
+        !request_number(r, "history", 0, &n_earlier)) {
         request_wrong(c, r);
         return 0;
     }
     if (!may_join(c, r)) {
         return 0;
     }
-    if (json_is_true(json_object_get(r->json, "sample")) && !conn_moderates(c, r->room)) {
+    if (request_flag(r, "sample", false) && !conn_moderates(c, r->room)) {
         joining.format = FORMAT_SAMPLED;
     }
     int rc = 0;
@@ -188,8 +188,8 @@ static int send_history(struct conn *c, const struct request *r, const struct ro
     (void)info;
     struct history history = {.room = r->room, .nonce = r->nonce[0] != '\0' ? r->nonce : NULL};
     int64_t limit;
-    if (!member_number(r->json, "before", 0, INT64_MAX, SOURCE_NEWEST, &history.before) ||
-        !member_number(r->json, "limit", 1, CHAT_HISTORY_MAX, 50, &limit)) {
+    if (!request_number(r, "before", SOURCE_NEWEST, &history.before) ||
+        !request_number(r, "limit", 50, &limit)) {
         request_wrong(c, r);
         return 0;
     }
@@ -246,10 +246,20 @@ static void do_ping(struct conn *c, struct request *r)
 }
 
 const struct command commands_room[] = {
-    {"auth", RUNS_ON_NODE, .run = do_auth},
-    {"join", .run = do_join, .usage = "after must be an offset, history 0 to 100"},
-    {"leave", .run = do_leave},
-    {"history", .run = do_history, .usage = "before must be an offset, limit 1 to 100"},
-    {"ping", .run = do_ping},
+    {"auth", RUNS_ON_NODE, .run = do_auth,
+     .takes = TAKES(REQUIRED("token", STRING), HIDDEN("untrusted_cookie", FLAG)),
+     .returns = "Authed", .about = "Logs the connection in."},
+    {"join", .run = do_join,
+     .takes = IN_ROOM(OPTIONAL("after", INTEGER, .min = -1, LONG_INTEGER),
+                      OPTIONAL("history", INTEGER, .max = CHAT_HISTORY_MAX),
+                      OPTIONAL("sample", FLAG), OPTIONAL("stalls", FLAG)),
+     .returns = "Joined",
+     .about = "Enters a room. Earlier events follow the response, then the room's live events.",
+     .usage = "after must be an offset, history 0 to 100"},
+    {"leave", .run = do_leave, .takes = ONLY_ROOM, .returns = "Left", .about = "Leaves a room."},
+    {"history", .run = do_history, .takes = IN_ROOM(PAGE_FIELDS), .returns = "History",
+     .about = "Reads a page of a room's earlier events.",
+     .usage = "before must be an offset, limit 1 to 100"},
+    {"ping", .run = do_ping, .returns = "Pong", .about = "Checks that the server responds."},
     {0},
 };

@@ -54,9 +54,9 @@ static void do_bans(struct conn *c, struct request *r)
 {
     int64_t limit;
     char next[NAME_LEN_MAX + 1] = "";
-    const char *after = member_text(r->json, "after");
+    const char *after = request_text(r, "after");
     if (after == NULL || (after[0] != '\0' && !name_valid(after)) ||
-        !member_number(r->json, "limit", 1, CHAT_HISTORY_MAX, CHAT_HISTORY_MAX, &limit)) {
+        !request_number(r, "limit", CHAT_HISTORY_MAX, &limit)) {
         request_wrong(c, r);
         return;
     }
@@ -91,8 +91,8 @@ static void send_actions(struct conn *c, const struct request *r, struct page *p
 {
     struct chat_listing listing = {list, r->room, user, 0, list_action, p};
     int64_t limit;
-    if (!member_number(r->json, "before", 0, INT64_MAX, INT64_MAX, &listing.before) ||
-        !member_number(r->json, "limit", 1, CHAT_HISTORY_MAX, 50, &limit)) {
+    if (!request_number(r, "before", INT64_MAX, &listing.before) ||
+        !request_number(r, "limit", 50, &limit)) {
         bytes_close(&p->json);
         conn_error(c, "bad_request", r->nonce, "before must be an offset, limit 1 to 100");
         return;
@@ -148,7 +148,7 @@ static int list_message(void *data, const struct chat_item *item)
 
 static void do_card(struct conn *c, struct request *r)
 {
-    const char *name = member_text(r->json, "user");
+    const char *name = request_text(r, "user");
     struct account_user user = {0};
     struct chat_ban ban;
     enum account_role role = ACCOUNT_NONE;
@@ -184,11 +184,21 @@ static void do_card(struct conn *c, struct request *r)
 
 const struct command commands_lists[] = {
     {"bans", NEEDS_MODERATOR | WRITES_NOTHING, do_bans,
+     .takes = IN_ROOM(OPTIONAL("after", STRING),
+                      OPTIONAL("limit", INTEGER, .min = 1, .max = CHAT_HISTORY_MAX)),
+     .returns = "Bans", .about = "Lists the banned users by name.",
      .usage = "after must be a user name, limit 1 to 100"},
-    {"held", NEEDS_MODERATOR | NEEDS_TIME | WRITES_NOTHING, do_held, .level = VIEW_RULES_6},
-    {"log", NEEDS_MODERATOR | NEEDS_TIME | WRITES_NOTHING, do_log, .level = VIEW_RULES_6},
-    {"filters", NEEDS_MODERATOR | NEEDS_TIME | WRITES_NOTHING, do_filters, .level = VIEW_RULES_6},
+    {"held", NEEDS_MODERATOR | NEEDS_TIME | WRITES_NOTHING, do_held, .level = VIEW_RULES_6,
+     .takes = IN_ROOM(PAGE_FIELDS), .returns = "Held",
+     .about = "Lists the messages that wait for a review, newest first."},
+    {"log", NEEDS_MODERATOR | NEEDS_TIME | WRITES_NOTHING, do_log, .level = VIEW_RULES_6,
+     .takes = IN_ROOM(PAGE_FIELDS), .returns = "Log",
+     .about = "Lists the moderators' actions, newest first."},
+    {"filters", NEEDS_MODERATOR | NEEDS_TIME | WRITES_NOTHING, do_filters, .level = VIEW_RULES_6,
+     .takes = ONLY_ROOM, .returns = "Filters", .about = "Lists the room's filters and ban lists."},
     {"card", NEEDS_MODERATOR | NEEDS_TIME | WRITES_NOTHING, do_card, VIEW_RULES_6,
+     .takes = IN_ROOM(USER_FIELD, PAGE_FIELDS), .returns = "Card",
+     .about = "Shows a user's standing, newest messages, and the actions against that user.",
      .usage = "user must be a user name"},
     {0},
 };

@@ -31,15 +31,14 @@ static bool refuse_shorter_ban(struct conn *c, const char *room, const char *use
 static bool check_account(struct conn *c, struct request *r, const char *name)
 {
     struct account_user user;
-    return !json_is_true(json_object_get(r->json, "must_exist")) ||
+    return !request_flag(r, "must_exist", false) ||
            request_read(c, r, accounts_user(c->chat->views, name, &user));
 }
 
 static void do_ban(struct conn *c, struct request *r)
 {
     const Weir__ChatBan *m = &r->draft.ban;
-    if (!name_valid(m->user) || m->seconds > CHAT_BAN_SECONDS_MAX ||
-        strlen(m->reason) > CHAT_REASON_MAX ||
+    if (!name_valid(m->user) || !request_fits(r, "seconds") || !request_fits(r, "reason") ||
         (m->reason[0] != '\0' && text_fault(m->reason) != NULL)) {
         request_wrong(c, r);
     } else if (strcmp(m->user, r->channel.owner) == 0) {
@@ -53,7 +52,7 @@ static void do_ban(struct conn *c, struct request *r)
 static void do_unban(struct conn *c, struct request *r)
 {
     struct chat_ban ban;
-    if (json_is_true(json_object_get(r->json, "timeout")) &&
+    if (request_flag(r, "timeout", false) &&
         chat_ban_of(c->chat->views, r->room, r->draft.unban.user, INT64_MAX, &ban) == 0) {
         conn_error(c, "already_banned", r->nonce, "%s is banned permanently; use unban", ban.user);
     } else if (name_valid(r->draft.unban.user)) {
@@ -65,7 +64,7 @@ static void do_unban(struct conn *c, struct request *r)
 
 static void do_slow(struct conn *c, struct request *r)
 {
-    if (r->draft.slow.seconds <= CHAT_SLOW_SECONDS_MAX) {
+    if (request_fits(r, "seconds")) {
         request_submit(c, r);
     } else {
         request_wrong(c, r);
@@ -74,7 +73,7 @@ static void do_slow(struct conn *c, struct request *r)
 
 static void do_set(struct conn *c, struct request *r)
 {
-    const char *name = member_text(r->json, "setting");
+    const char *name = request_text(r, "setting");
     uint32_t value = r->draft.set.value,
              setting = name == NULL ? CHAT_SETTINGS : chat_setting_find(name);
     r->draft.set.setting = setting;
@@ -201,50 +200,84 @@ static void do_ban_list(struct conn *c, struct request *r)
 static void do_undo(struct conn *c, struct request *r)
 {
     const Weir__ChatUndo *m = &r->draft.undo;
-    if (m->target == 0 && !json_is_integer(json_object_get(r->json, "from"))) {
+    if (m->target == 0 && !request_has(r, "from")) {
         request_wrong(c, r);
     } else if (strcmp(m->moderator, c->user) == 0 || request_outranks(c, r, m->moderator)) {
         request_submit(c, r);
     }
 }
 
+#define X(id, number, name, max, level) name,
+static const char *const setting_names[] = {CHAT_SETTING_MAP(X)};
+#undef X
+
 const struct command commands_moderation[] = {
-    {"ban", NEEDS_MODERATOR, do_ban, VIEW_RULES_1, CHAT_BODY(BAN), "user reason? seconds?",
+    {"ban", NEEDS_MODERATOR, do_ban, VIEW_RULES_1, CHAT_BODY(BAN),
+     .takes =
+         IN_ROOM(USER_FIELD, OPTIONAL("seconds", INTEGER, .max = CHAT_BAN_SECONDS_MAX),
+                 OPTIONAL("reason", STRING, .max = CHAT_REASON_MAX), OPTIONAL("must_exist", FLAG)),
+     .about = "Bans a user, permanently or for a time. The room gets `ban`.",
      .usage = "user must be a user name, seconds 0 (permanent) to 31622400, reason text of at most "
               "500 bytes",
      .not_found = "there is no such user",
      .exists = "this user is banned for longer already; to shorten it, unban first"},
-    {"unban", NEEDS_MODERATOR, do_unban, VIEW_RULES_1, CHAT_BODY(UNBAN), "user",
+    {"unban", NEEDS_MODERATOR, do_unban, VIEW_RULES_1, CHAT_BODY(UNBAN),
+     .takes = IN_ROOM(USER_FIELD, OPTIONAL("timeout", FLAG)),
+     .about = "Ends a ban or a timeout. The room gets `unban`.",
      .usage = "user must be a user name", .not_found = "this user is not banned"},
-    {"slow", NEEDS_MODERATOR, do_slow, VIEW_RULES_1, CHAT_BODY(SLOW), "seconds",
-     .usage = "seconds must be 0 (off) to 3600"},
-    {"set", NEEDS_MODERATOR, do_set, VIEW_RULES_1, CHAT_BODY(SET), "value",
+    {"slow", NEEDS_MODERATOR, do_slow, VIEW_RULES_1, CHAT_BODY(SLOW),
+     .takes = IN_ROOM(REQUIRED("seconds", INTEGER, .max = CHAT_SLOW_SECONDS_MAX)),
+     .about = "Sets slow mode. The room gets `slow`.", .usage = "seconds must be 0 (off) to 3600"},
+    {"set", NEEDS_MODERATOR, do_set, VIEW_RULES_1, CHAT_BODY(SET),
+     .takes = IN_ROOM(REQUIRED("setting", STRING, ONE_IN(setting_names), DEFERRED),
+                      REQUIRED("value", INTEGER)),
+     .about = "Changes a setting. The room gets `setting`, or `slow` for slow mode.",
      .usage = "setting must be one of the settings in `joined`, value a whole number"},
-    {"delete", NEEDS_MEMBER | NEEDS_PACE, do_delete, VIEW_RULES_1, CHAT_BODY(DELETE), "offset",
+    {"delete", NEEDS_MEMBER | NEEDS_PACE, do_delete, VIEW_RULES_1, CHAT_BODY(DELETE),
+     .takes = IN_ROOM(REQUIRED("offset", INTEGER, LONG_INTEGER)),
+     .about = "Deletes one's own message; moderators may delete any. The room gets `deleted`.",
      .usage = "offset must be that of a message", .exists = "this message has been deleted already",
      .not_found = NO_MESSAGE, .fenced = "only moderators may delete the messages of others"},
-    {"restore", NEEDS_MODERATOR, do_restore, VIEW_RULES_2, CHAT_BODY(RESTORE), "offset",
+    {"restore", NEEDS_MODERATOR, do_restore, VIEW_RULES_2, CHAT_BODY(RESTORE),
+     .takes = IN_ROOM(REQUIRED("offset", INTEGER, LONG_INTEGER)),
+     .about = "Restores a deleted message. The room gets `restored`.",
      .usage = "offset must be that of a deleted message", .exists = "this message is not deleted",
      .not_found = "there is no deleted message at this offset, or its text has expired",
      .fenced = "its author has deleted this message"},
-    {"purge", NEEDS_MEMBER | NEEDS_PACE, do_purge, VIEW_RULES_6, CHAT_BODY(PURGE), "user",
+    {"purge", NEEDS_MEMBER | NEEDS_PACE, do_purge, VIEW_RULES_6, CHAT_BODY(PURGE),
+     .takes = IN_ROOM(USER_FIELD),
+     .about = "Deletes one's own messages; moderators may name others. The room gets `purged`.",
      .usage = "user must be a user name", .not_found = "this user has no messages here",
      .fenced = "only moderators may delete the messages of others"},
-    {"clear", NEEDS_MODERATOR | NEEDS_PACE, NULL, VIEW_RULES_6, CHAT_BODY(PURGE), .members = ""},
-    {"pin", NEEDS_MODERATOR, do_pin, VIEW_RULES_6, CHAT_BODY(PIN), "target",
+    {"clear", NEEDS_MODERATOR | NEEDS_PACE, NULL, VIEW_RULES_6, CHAT_BODY(PURGE),
+     .takes = ONLY_ROOM,
+     .about = "Deletes all messages. The room gets `purged` with an empty `user`."},
+    {"pin", NEEDS_MODERATOR, do_pin, VIEW_RULES_6, CHAT_BODY(PIN),
+     .takes = IN_ROOM(REQUIRED("target", INTEGER, .min = -1, LONG_INTEGER)),
+     .about = "Pins a message, or removes the pin. The room gets `pin`.",
      .usage = "target must be the offset of a message, or -1", .not_found = NO_MESSAGE},
-    {"review", NEEDS_MODERATOR, NULL, VIEW_RULES_6, CHAT_BODY(REVIEW), "target allow",
+    {"review", NEEDS_MODERATOR, NULL, VIEW_RULES_6, CHAT_BODY(REVIEW),
+     .takes = IN_ROOM(REQUIRED("target", INTEGER, LONG_INTEGER), REQUIRED("allow", FLAG)),
+     .about = "Allows or rejects a held message. Its author gets `reviewed`.",
      .usage = "target must be the offset of a held message, allow true or false",
      .not_found = "this message is no longer held", .fenced = "its author is banned; unban first"},
     {"filter", NEEDS_MODERATOR | NEEDS_TIME, do_filter, VIEW_RULES_6, CHAT_BODY(FILTER),
-     "pattern regex? exceptions? action",
+     .takes = IN_ROOM(FILTER_FIELDS, REQUIRED("action", STRING, ONE_OF("hold", "block", "off"))),
+     .about = "Adds, replaces or removes the filter with this pattern.",
      .usage = "expected a pattern and up to 10 exceptions of at most 200 bytes, and action: hold, "
               "block or off",
      .limit = "a room can have 200 word filters and 20 patterns"},
-    {"ban_list", NEEDS_MODERATOR, do_ban_list, VIEW_RULES_6, CHAT_BODY(BAN_LIST), "channel on",
+    {"ban_list", NEEDS_MODERATOR, do_ban_list, VIEW_RULES_6, CHAT_BODY(BAN_LIST),
+     .takes = IN_ROOM(REQUIRED("channel", STRING), REQUIRED("on", FLAG)),
+     .about = "Applies another channel's permanent bans, or ends that. A room can apply 10 lists.",
      .usage = "channel must be another channel, on true or false",
      .not_found = "this channel does not share its bans", .limit = "a room can apply 10 ban lists"},
-    {"undo", NEEDS_MODERATOR, do_undo, VIEW_RULES_6, CHAT_BODY(UNDO), "moderator target? from? to?",
+    {"undo", NEEDS_MODERATOR, do_undo, VIEW_RULES_6, CHAT_BODY(UNDO),
+     .takes =
+         IN_ROOM(REQUIRED("moderator", STRING), OPTIONAL("target", INTEGER, LONG_INTEGER),
+                 OPTIONAL("from", INTEGER, LONG_INTEGER), OPTIONAL("to", INTEGER, LONG_INTEGER)),
+     .about =
+         "Reverses one action, or a moderator's actions in a time range. The room gets `undone`.",
      .usage = "expected moderator, and target: an offset, or from and to: times in ms",
      .not_found = "there is nothing to undo"},
     {0},

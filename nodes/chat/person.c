@@ -111,7 +111,7 @@ void person_put(struct bytes *out, struct conn *c, const char *room)
 static void do_color(struct conn *c, struct request *r)
 {
     struct preferences p;
-    const char *color = member_text(r->json, "color");
+    const char *color = request_text(r, "color");
     if (color == NULL ||
         (color[0] != '\0' && (color[0] != '#' || strspn(color + 1, "0123456789abcdefABCDEF") != 6 ||
                               color[7] != '\0'))) {
@@ -127,7 +127,7 @@ static void do_mute(struct conn *c, struct request *r)
 {
     struct preferences p;
     char *muted[MUTED_MAX + 1];
-    const char *user = member_text(r->json, "user");
+    const char *user = request_text(r, "user");
     if (user == NULL || !name_valid(user) || strcmp(user, c->user) == 0) {
         request_wrong(c, r);
         return;
@@ -136,7 +136,7 @@ static void do_mute(struct conn *c, struct request *r)
         return;
     }
     filter_muted(c->chat->views, &p, user, muted);
-    if (!json_is_false(json_object_get(r->json, "on"))) {
+    if (request_flag(r, "on", true)) {
         muted[p.values.n_muted++] = message_text(user);
     }
     if (p.values.n_muted > MUTED_MAX) {
@@ -153,11 +153,11 @@ static void do_role(struct conn *c, struct request *r)
     Weir__AccountsRecord record = WEIR__ACCOUNTS_RECORD__INIT;
     struct account_user user;
     enum account_role role = ACCOUNT_NONE, present = ACCOUNT_NONE;
-    bool gives = !json_is_false(json_object_get(r->json, "on"));
+    bool gives = request_flag(r, "on", true);
     if (!account_has_scope(&r->identity, "channel") &&
         !account_has_scope(&r->identity, ACCOUNT_SESSION)) {
         conn_error(c, "forbidden", r->nonce, "this token lacks the scope 'channel'");
-    } else if (!members_take(r->json, "user role", &m.base, r->list) ||
+    } else if (!members_take(r->json, r->command->takes, &m.base, r->list) ||
                !account_role_parse(m.role, false, &role) || role == ACCOUNT_NONE) {
         request_wrong(c, r);
     } else if (request_read(c, r, accounts_user(c->chat->views, m.user, &user)) &&
@@ -194,8 +194,8 @@ static int add_holder(void *data, const struct account_role_entry *entry)
 
 static void do_holders(struct conn *c, struct request *r)
 {
-    const char *badge = member_text(r->json, "role");
-    if (badge == NULL || (strcmp(badge, "moderator") != 0 && strcmp(badge, "vip") != 0)) {
+    const char *badge = request_text(r, "role");
+    if (badge == NULL || badge[0] == '\0') {
         request_wrong(c, r);
         return;
     }
@@ -209,12 +209,19 @@ static void do_holders(struct conn *c, struct request *r)
 const struct command commands_person[] = {
     /* At the home that has run the user's `role`: the gateway may not have folded that yet. */
     {"holders", NEEDS_ROOM | NEEDS_TIME | RUNS_ON_NODE | RUNS_ON_NODE_FOR_USERS | WRITES_NOTHING,
-     do_holders, .usage = "role must be moderator or vip"},
-    {"color", NEEDS_USER | NEEDS_PACE, do_color,
+     do_holders, .takes = IN_ROOM(REQUIRED("role", STRING, ONE_OF("moderator", "vip"))),
+     .returns = "Holders", .about = "Lists a room's moderators or VIPs.",
+     .usage = "role must be moderator or vip"},
+    {"color", NEEDS_USER | NEEDS_PACE, do_color, .takes = TAKES(OPTIONAL("color", STRING)),
+     .about = "Sets the colour of the user's name in all rooms.",
      .usage = "color must look like #1e90ff, or be empty"},
-    {"mute", NEEDS_USER | NEEDS_PACE, do_mute, .usage = "user must be the name of another user",
-     .limit = "you can mute at most 500 users"},
+    {"mute", NEEDS_USER | NEEDS_PACE, do_mute, .takes = TAKES(USER_FIELD, OPTIONAL("on", FLAG)),
+     .about = "Changes `muted` in `state`, whose users the client should hide.",
+     .usage = "user must be the name of another user", .limit = "you can mute at most 500 users"},
     {"role", NEEDS_OWNER | GIVES_ACCESS, do_role, VIEW_RULES_6,
+     .takes = IN_ROOM(USER_FIELD, REQUIRED("role", STRING, ONE_OF("vip", "moderator", "editor")),
+                      OPTIONAL("on", FLAG)),
+     .about = "Gives or takes a role in the channel. A token needs the scope `channel`.",
      .usage = "expected user, and role: vip, moderator or editor",
      .not_found = "there is no such user"},
     {0},

@@ -96,7 +96,7 @@ static void add_facts(struct sending *s)
     m->digest = words_digest(s->normal);
     find_emotes(s);
     m->follows_ms = s->r->follows_ms;
-    if (json_is_integer(json_object_get(s->r->json, "reply_to"))) {
+    if (request_has(s->r, "reply_to")) {
         (void)chat_at(views, s->r->room, m->reply_to, take_parent, s);
     }
 }
@@ -211,7 +211,7 @@ static void do_send(struct conn *c, struct request *r)
     bool announces = strcmp(s.m->style, "announcement") == 0;
     if (wrong != NULL) {
         conn_error(c, "bad_text", r->nonce, "%s", wrong);
-    } else if (!announces && s.m->style[0] != '\0' && strcmp(s.m->style, "action") != 0) {
+    } else if (!request_fits(r, "style")) {
         request_wrong(c, r);
     } else if (announces && r->role < ACCOUNT_MODERATOR) {
         conn_error(c, "forbidden", r->nonce, "only moderators of %s may announce", r->room);
@@ -232,7 +232,11 @@ static void do_send(struct conn *c, struct request *r)
 }
 
 const struct command commands_send[] = {
-    {"send", NEEDS_MEMBER, do_send, .body = CHAT_BODY(MESSAGE), .members = "style? reply_to?",
+    {"send", NEEDS_MEMBER, do_send, .body = CHAT_BODY(MESSAGE),
+     .takes = IN_ROOM(REQUIRED("text", TEXT, .min = 1, .max = CHAT_TEXT_CODEPOINTS_MAX, DEFERRED),
+                      OPTIONAL("style", STRING, ONE_OF("", "action", "announcement")),
+                      OPTIONAL("reply_to", INTEGER, .min = -1, LONG_INTEGER)),
+     .about = "Writes a message. The room gets `message`.",
      .usage = "style must be action or announcement, reply_to an offset",
      .limit = "too many messages wait for a moderator; try again later"},
     {0},

@@ -368,7 +368,8 @@ void conn_forget_trials(struct conn *c)
 
 const struct command commands_trial[] = {
     {"try_filter", NEEDS_MODERATOR | WRITES_NOTHING, do_try_filter, VIEW_RULES_1, CHAT_BODY(FILTER),
-     "pattern regex? exceptions?",
+     .takes = IN_ROOM(FILTER_FIELDS), .returns = "FilterTrial",
+     .about = "Shows which messages of the last 7 days a filter would match.",
      .usage = "expected a pattern and up to 10 exceptions of at most 200 bytes"},
     {0},
 };

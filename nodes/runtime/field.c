@@ -227,7 +227,7 @@ json_t *field_schema(const struct field *field)
     if (type == FIELD_INTEGER || field->min > 0) {
         schema = json_with_field(schema, keywords[type][0], json_integer(field->min));
     }
-    if ((type == FIELD_INTEGER || field->max > 0) && field->max != INT64_MAX) {
+    if ((type == FIELD_INTEGER || field->max > 0) && field->max < INT64_MAX - 1) {
         schema = json_with_field(schema, keywords[type][1], json_integer(max_of(field)));
     }
     if (field->n_choices > 0) {

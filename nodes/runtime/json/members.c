@@ -30,12 +30,12 @@ bool member_number(const json_t *json, const char *name, int64_t min, int64_t ma
     return *ret_value >= min && *ret_value <= max;
 }
 
-/* Leaves *names directly behind the name. NULL: there is no more. */
+/* Leaves *names behind the name. NULL: there is no more. */
 static const ProtobufCFieldDescriptor *next_field(const char **names, const ProtobufCMessage *m)
 {
     char name[32] = "";
-    *names += strspn(*names, "? ");
-    size_t n = strcspn(*names, "? ");
+    *names += strspn(*names, " ");
+    size_t n = strcspn(*names, " ");
     if (n == 0) {
         return NULL;
     }
@@ -67,27 +67,51 @@ static bool take_value(const json_t *value, ProtobufCType type, void *at)
     }
 }
 
-bool members_take(const json_t *json, const char *names, ProtobufCMessage *m,
-                  char *list[MEMBERS_LIST_MAX])
+static bool take_list(const json_t *value, const ProtobufCFieldDescriptor *f, ProtobufCMessage *m,
+                      char *list[MEMBERS_LIST_MAX])
 {
-    bool good = true;
-    for (const ProtobufCFieldDescriptor *f; good && (f = next_field(&names, m)) != NULL;) {
-        const json_t *value = json_object_get(json, f->name);
-        size_t n = json_array_size(value);
-        if (value == NULL || json_is_null(value)) {
-            good = *names == '?';
-        } else if (f->label != PROTOBUF_C_LABEL_REPEATED) {
-            good = take_value(value, f->type, (char *)m + f->offset);
-        } else {
-            good = json_is_array(value) && n <= MEMBERS_LIST_MAX;
-            for (size_t i = 0; good && i < n; i++) {
-                good = take_value(json_array_get(value, i), PROTOBUF_C_TYPE_STRING, &list[i]);
-            }
-            memcpy((char *)m + f->offset, &list, sizeof(char **));
-            memcpy((char *)m + f->quantifier_offset, &n, sizeof(n));
+    const size_t n = json_array_size(value);
+    if (!json_is_array(value) || n > MEMBERS_LIST_MAX) {
+        return false;
+    }
+    for (size_t i = 0; i < n; i++) {
+        if (!take_value(json_array_get(value, i), PROTOBUF_C_TYPE_STRING, (void *)&list[i])) {
+            return false;
         }
     }
-    return good;
+    memcpy((char *)m + f->offset, (const void *)&list, sizeof(char **));
+    memcpy((char *)m + f->quantifier_offset, &n, sizeof(n));
+    return true;
+}
+
+static bool take_field(const json_t *json, const struct field *field, ProtobufCMessage *m,
+                       char *list[MEMBERS_LIST_MAX])
+{
+    const ProtobufCFieldDescriptor *f =
+        protobuf_c_message_descriptor_get_field_by_name(m->descriptor, field->name);
+    if (f == NULL || field->is_deferred) {
+        return true;
+    }
+    const json_t *value = json_object_get(json, field->name);
+    if (value == NULL || json_is_null(value)) {
+        return !field->is_required;
+    }
+    if (f->label == PROTOBUF_C_LABEL_REPEATED) {
+        return take_list(value, f, m, list);
+    }
+    return take_value(value, f->type, (char *)m + f->offset);
+}
+
+bool members_take(const json_t *json, const struct field *fields, ProtobufCMessage *message,
+                  char *list[MEMBERS_LIST_MAX])
+{
+    FIELD_FOREACH(field, fields)
+    {
+        if (!take_field(json, field, message, list)) {
+            return false;
+        }
+    }
+    return true;
 }
 
 static void put_value(struct bytes *out, ProtobufCType type, const void *values, size_t i)

@@ -5,6 +5,7 @@
 
 #include <jansson.h>
 
+#include "nodes/runtime/field.h"
 #include "proto/messages.h"
 
 #define MEMBERS_LIST_MAX 10
@@ -14,9 +15,9 @@ const char *member_text(const json_t *json, const char *name);
 /* False when it is not a whole number in [min, max]. Absent: `absent`. */
 bool member_number(const json_t *json, const char *name, int64_t min, int64_t max, int64_t absent,
                    int64_t *ret_value);
-/* False: a member has the wrong type, or is absent although no "?" follows its name. Texts are borrowed.
- * `list` is the memory for one repeated text field. */
-bool members_take(const json_t *json, const char *names, ProtobufCMessage *message,
+/* Takes the fields that the message has, except deferred ones. False: one has the wrong type, or is
+ * required and absent. Texts are borrowed. `list` is the memory for one repeated text field. */
+bool members_take(const json_t *json, const struct field *fields, ProtobufCMessage *message,
                   char *list[MEMBERS_LIST_MAX]);
 /* ,"name":value for each. */
 void members_put(struct bytes *out, const char *names, const ProtobufCMessage *message);

@@ -102,6 +102,14 @@ static json_t *take_chat(struct client *c)
     return event != NULL ? event : json_null();
 }
 
+/* put_chat adds the room. */
+static json_t *invent_request(const struct field *fields)
+{
+    json_t *request = invent_fields(fields);
+    (void)json_object_del(request, "room");
+    return request;
+}
+
 static json_t *invent_chat(void)
 {
     const struct command *chosen = command_tables[0];
@@ -113,7 +121,7 @@ static json_t *invent_chat(void)
     }
     return json_pack("{s:s, s:o, s:o}", "chat", chosen->name, "as",
                      one_in(2) ? json_string("owner") : words_for("as"), "body",
-                     invent_members(chosen->members != NULL ? chosen->members : ""));
+                     invent_request(chosen->takes));
 }
 
 const struct protocol protocol_chat = {

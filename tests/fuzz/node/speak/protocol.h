@@ -102,6 +102,8 @@ json_t *routes_body_of(json_t *step);
 json_t *routes_invent(const char *protocol);
 /* An object with values for "name, title?". */
 json_t *invent_members(const char *names);
+struct field;
+json_t *invent_fields(const struct field *fields);
 /* "GET /api/me" is a row of the endpoint table that needs a log-in. */
 bool routes_need_right(const char *request);
 /* outside.c: a list of steps that are answers. The newest one that matches a request counts. */

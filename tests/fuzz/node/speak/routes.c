@@ -112,7 +112,7 @@ json_t *invent_members(const char *names)
     return members;
 }
 
-static json_t *invent_fields(const struct field *fields)
+json_t *invent_fields(const struct field *fields)
 {
     json_t *members = json_object();
     struct field f;
