@@ -98,6 +98,19 @@ function(weir_folder_sources ret_sources)
   set(${ret_sources} ${sources} PARENT_SCOPE)
 endfunction()
 
+# weir_embed_text(TARGET SYMBOL FILE...): the files, one after the other, as one C string.
+function(weir_embed_text target symbol)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${ARGN})
+  set(bytes "")
+  foreach(path ${ARGN})
+    file(READ ${path} hex HEX)
+    string(REGEX REPLACE "(..)" "0x\\1," more "${hex}")
+    string(APPEND bytes "${more}")
+  endforeach()
+  file(CONFIGURE OUTPUT ${symbol}.c CONTENT "const char ${symbol}[] = {${bytes}0};\n")
+  target_sources(${target} PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/${symbol}.c)
+endfunction()
+
 # weir_layer(NAME [SOURCES ...] DEPS ... PKGS ...): one folder, one static library, by default of
 # all its C files. It can include "NAME/x.h" of its own folder, the headers of the layers in DEPS
 # (not of their dependencies) and the pkg-config packages in PKGS. Anything else does not compile,

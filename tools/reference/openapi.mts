@@ -30,7 +30,13 @@ export interface Message {
 export interface Operation {
   /** Such as `GET /api/channels/{name}`. */
   name: string;
-  parameters: { name: string; in: string; required: boolean; schema: Schema }[];
+  parameters: {
+    name: string;
+    in: string;
+    required: boolean;
+    description?: string;
+    schema: Schema;
+  }[];
   requestBody?: Message;
   responses: Record<string, Message>;
   'x-pass'?: boolean;

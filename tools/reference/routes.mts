@@ -7,6 +7,7 @@ import {
   describeType,
   fieldsOf,
   limitsOf,
+  meaningOf,
   responseTable,
   typeOf,
 } from './schemas.mts';
@@ -70,7 +71,7 @@ const SUBJECTS: [page: string, title: string, paths: RegExp][] = [
   ],
   ['moderation', 'Reports, suspensions and the audit log', /\/(reports|suspension|actions)\b/],
   ['search', 'Search and lists of streams', /\/(search|videos|streams|categories|oembed)\b/],
-  ['site', 'Site settings', /\/(site|setup|first-steps|openapi\.json)\b/],
+  ['site', 'Site settings', /\/(site|setup|first-steps|\w+api\.json)\b/],
   ['channels', 'Channels', /\/(channels|addresses)\b/],
   [
     'sessions',
@@ -111,27 +112,33 @@ function hasManyChoices(schema: Schema): boolean {
 }
 
 function requestOf({ parameters, requestBody }: Operation): string {
-  const inQuery = parameters
-    .filter((parameter) => parameter.in === 'query')
-    .map(({ name, schema, required }) => ({ name, schema, isRequired: required, place: 'query' }));
+  const inUrl = parameters
+    .filter((parameter) => parameter.in === 'path' || parameter.in === 'query')
+    .map(({ name, schema, required, description, in: place }) => ({
+      name: place === 'path' ? name.toUpperCase() : name,
+      schema: { ...schema, description },
+      isRequired: required,
+      place,
+    }));
   const inBody = fieldsOf(schemaIn(requestBody) ?? {}).map((field) => ({
     ...field,
     place: 'body',
   }));
-  const fields = [...inQuery, ...inBody];
+  const fields = [...inUrl, ...inBody];
   const withManyChoices = fields.filter(({ schema }) => hasManyChoices(schema));
   const rows = fields.map(({ name, schema, isRequired, place }) => [
     md.code(isRequired ? name : `${name}?`),
     place,
     hasManyChoices(schema) ? 'one of the words below' : typeOf(schema),
     limitsOf(schema),
+    meaningOf(schema),
   ]);
   const files = Object.keys(schemaIn(requestBody) ? {} : (requestBody?.content ?? {}));
   return md.blocks(
     files.length > 0
       ? md.paragraph(`The body has the type ${files.map(md.code).join(' or ')}.`)
       : '',
-    md.table(['field', 'in', 'type', 'limits'], rows),
+    md.table(['field', 'in', 'type', 'limits', 'meaning'], rows),
     ...withManyChoices.map(({ name, schema }) =>
       md.paragraph(`${md.code(name)} is one of ${typeOf(schema)}.`),
     ),
@@ -174,7 +181,7 @@ function typesOf(routes: Route[]): string[] {
     const responses = operation ? ownResponses(operation) : [];
     for (const [, response] of responses) collectTypes(schemaIn(response) ?? {}, names);
   }
-  return [...names].sort().map(describeType);
+  return [...names].sort().map((name) => describeType(name));
 }
 
 function subjectPage(page: string, title: string, routes: Route[]): Output {

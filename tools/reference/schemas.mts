@@ -50,12 +50,16 @@ export function fieldsOf(
   });
 }
 
+export const meaningOf = ({ description = '' }: { description?: string }) =>
+  md.escaped(description);
+
 export function responseTable(schema: Schema): string {
   const rows = fieldsOf(schema).map(({ name, schema, isRequired }) => [
     md.code(isRequired ? name : `${name}?`),
     typeOf(schema),
+    meaningOf(schema),
   ]);
-  return md.table(['field', 'type'], rows);
+  return md.table(['field', 'type', 'meaning'], rows);
 }
 
 /** Adds the named types that a schema uses, directly or through others. */
@@ -70,8 +74,7 @@ export function collectTypes(schema: Schema, names: Set<string>): void {
   }
 }
 
-export function describeType(name: string): string {
-  const schema = schemas[name];
+export function describeType(name: string, schema = schemas[name]): string {
   return md.blocks(
     md.heading(3, name),
     schema.description ? md.paragraph(md.escaped(schema.description)) : '',

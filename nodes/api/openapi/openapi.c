@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "nodes/api/openapi/descriptions.h"
 #include "nodes/api/openapi/shape.h"
 #include "nodes/api/request.h"
 #include "nodes/api/slices.h"
@@ -260,7 +261,8 @@ bool openapi_print(const struct role *const *roles)
                       d.definitions.failed ? d.definitions.at
                                            : row_at(roles, d.n_done - 1)->returns);
     }
-    bool is_printed = !d.failed && json_dumpf(d.root, stdout, JSON_INDENT(2)) == 0;
+    bool is_printed = !d.failed && descriptions_add(d.root, api_glossary, NULL) &&
+                      json_dumpf(d.root, stdout, JSON_INDENT(2)) == 0;
     json_decref(d.root);
     return is_printed;
 }
@@ -275,6 +277,7 @@ static void get_openapi(struct api_request *req)
     while (!req->answered && description_extend(&d)) {
         api_yield(req);
     }
+    d.failed = d.failed || req->answered || !descriptions_add(d.root, api_glossary, req);
     if (!req->answered) {
         api_reply_large(req, d.failed ? NULL : json_incref(d.root), "");
     }

@@ -46,6 +46,9 @@ weir_two_nodes_test(api_keys test_keys.c)
 weir_test(endpoints SOURCES test_endpoints.c
   DEPS nodes/api nodes/shared views net store media clients/log proto log config base
   PKGS jansson)
+weir_test(glossary SOURCES test_glossary.c
+  DEPS nodes/api nodes/shared views net store media clients/log proto log config base
+  PKGS jansson)
 weir_test(webhook_places SOURCES test_webhook_places.c
   ${PROJECT_SOURCE_DIR}/nodes/api/webhooks/places.c DEPS proto base PKGS libuv libprotobuf-c)
 target_include_directories(test_webhook_places PRIVATE ${PROJECT_SOURCE_DIR})
