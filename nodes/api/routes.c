@@ -2,24 +2,25 @@
 
 #include <stddef.h>
 
-extern const struct endpoint api_address[], api_artwork[], api_audience[], api_audience_groups[],
-    api_backup_media[], api_backups[], api_bans[], api_broadcasts[], api_calendar[],
-    api_caption_files[], api_channel_keys[], api_channel_transfer[], api_channel_trash[],
-    api_channels[], api_clips[], api_collections[], api_earnings[], api_editing[], api_email[],
-    api_emotes[], api_event_dates[], api_factor[], api_first_steps[], api_follow[],
-    api_follows_list[], api_goal[], api_group_members[], api_groups[], api_health[], api_holidays[],
-    api_invitations[], api_joining[], api_language[], api_ledger[], api_live_captions[], api_me[],
-    api_news[], api_nodes[], api_notifications[], api_oidc[], api_openapi[], api_own_channels[],
-    api_paid[], api_password[], api_payee[], api_payments[], api_payments_admin[],
-    api_payments_stripe[], api_payments_test[], api_payments_unbooked[], api_picture[],
-    api_playback[], api_positions[], api_pull[], api_recording_chapters[], api_recording_details[],
-    api_recording_thumbnail[], api_recording_trash[], api_relays[], api_reminders[], api_removal[],
-    api_reports[], api_restore[], api_restream[], api_roles[], api_schedule[], api_search[],
-    api_session[], api_settings[], api_setup[], api_shown_name[], api_signal[], api_signup[],
-    api_site[], api_site_images[], api_site_pages[], api_site_settings[], api_sso_logout[],
-    api_staff[], api_statistics[], api_storage[], api_supporters[], api_suspensions[], api_tasks[],
-    api_tickets[], api_ties[], api_tokens[], api_unsubscribe[], api_upcoming[], api_uploads[],
-    api_users[], api_views[], api_webhooks[], api_whip[];
+extern const struct endpoint api_address[], api_artwork[], api_asyncapi[], api_audience[],
+    api_audience_groups[], api_backup_media[], api_backups[], api_bans[], api_broadcasts[],
+    api_calendar[], api_caption_files[], api_channel_keys[], api_channel_transfer[],
+    api_channel_trash[], api_channels[], api_clips[], api_collections[], api_earnings[],
+    api_editing[], api_email[], api_emotes[], api_event_dates[], api_factor[], api_first_steps[],
+    api_follow[], api_follows_list[], api_goal[], api_group_members[], api_groups[], api_health[],
+    api_holidays[], api_invitations[], api_joining[], api_language[], api_ledger[],
+    api_live_captions[], api_me[], api_news[], api_nodes[], api_notifications[], api_oidc[],
+    api_openapi[], api_own_channels[], api_paid[], api_password[], api_payee[], api_payments[],
+    api_payments_admin[], api_payments_stripe[], api_payments_test[], api_payments_unbooked[],
+    api_picture[], api_playback[], api_positions[], api_pull[], api_recording_chapters[],
+    api_recording_details[], api_recording_thumbnail[], api_recording_trash[], api_relays[],
+    api_reminders[], api_removal[], api_reports[], api_restore[], api_restream[], api_roles[],
+    api_schedule[], api_search[], api_session[], api_settings[], api_setup[], api_shown_name[],
+    api_signal[], api_signup[], api_site[], api_site_images[], api_site_pages[],
+    api_site_settings[], api_sso_logout[], api_staff[], api_statistics[], api_storage[],
+    api_supporters[], api_suspensions[], api_tasks[], api_tickets[], api_ties[], api_tokens[],
+    api_unsubscribe[], api_upcoming[], api_uploads[], api_users[], api_views[], api_webhooks[],
+    api_whip[];
 
 const struct endpoint *const api_routes[] = {
     api_site,
@@ -116,5 +117,6 @@ const struct endpoint *const api_routes[] = {
     api_search,
     api_webhooks,
     api_openapi,
+    api_asyncapi,
     NULL,
 };

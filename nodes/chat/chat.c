@@ -12,6 +12,7 @@
 #include "nodes/chat/link/remote.h"
 #include "nodes/chat/other_room.h"
 #include "nodes/chat/policy.h"
+#include "nodes/chat/schema/protocol.h"
 #include "nodes/services/dispatch.h"
 #include "nodes/upstream/drain.h"
 #include "views/recording/recording.h"
@@ -151,7 +152,7 @@ static void chat_metrics(struct chat *chat)
 
 static const struct endpoint endpoints[] = {
     PUBLIC_GET(CHAT_PATH, AT_ANY, UNCACHED, NULL, NULL, "101", "the chat, as a WebSocket",
-               .reach = REACH_INTERNAL),
+               .reach = REACH_INTERNAL, .socket = &chat_protocol),
     PUBLIC_GET("/api/channels/NAME/broadcasts/ID/chat", AT_HOME, CACHED_PAGE, chat_serve_replay,
                TAKES(OPTIONAL("from_ms", INTEGER, .max = RECORDING_MS_MAX),
                      OPTIONAL("to_ms", INTEGER, .max = INT64_MAX),

@@ -24,6 +24,7 @@
 #include "config/changes.h"
 #include "config/site_move.h"
 #include "net/tls.h"
+#include "nodes/api/openapi/asyncapi.h"
 #include "nodes/bootstrap/start.h"
 #include "nodes/broker/broker_thread.h"
 #include "nodes/broker/view_ends.h"
@@ -96,7 +97,7 @@ struct process {
 
 struct arguments {
     const char *config_path;
-    bool help_config, help_api, help_openapi, check;
+    bool help_config, help_api, help_openapi, help_asyncapi, check;
     struct config_instance instance; /* number 0: none */
 };
 
@@ -110,6 +111,7 @@ static const struct cli_option options[] = {
     {"--help-config", NULL, "Print every option of the configuration", CLI_FLAG(help_config)},
     {"--help-api", NULL, "Print every endpoint of the HTTP API", CLI_FLAG(help_api)},
     {"--help-openapi", NULL, "Print the HTTP API as OpenAPI", CLI_FLAG(help_openapi)},
+    {"--help-asyncapi", NULL, "Print the chat protocol as AsyncAPI", CLI_FLAG(help_asyncapi)},
     {CLI_INCLUDE(instance, cli_instance_options)},
     {0},
 };
@@ -646,6 +648,9 @@ static int run_command(const struct cli_call *call)
     struct error err = {0};
     if (a->help_openapi) {
         return openapi_print(described_roles) ? 0 : EXIT_FAILURE;
+    }
+    if (a->help_asyncapi) {
+        return asyncapi_print(described_roles) ? 0 : EXIT_FAILURE;
     }
     if (a->help_api) {
         for (const struct role *const *role = described_roles; *role != NULL; role++) {

@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:
 import { dirname } from 'node:path';
 import { calls } from './calls.mts';
 import { chatCommands } from './chat.mts';
+import { chatMessages } from './chat_messages.mts';
 import { commands } from './commands.mts';
 import { errorCodes } from './errors.mts';
 import { events } from './events.mts';
@@ -30,6 +31,7 @@ const SUBJECTS = [
   calls,
   faults,
   chatCommands,
+  chatMessages,
 ];
 
 const isCheck = process.argv.includes('--check');

@@ -145,18 +145,26 @@ static json_t *read_alternative(struct shape_reader *r)
     return schema;
 }
 
+/* Takes both. */
+static json_t *either(json_t *schema, json_t *other)
+{
+    if (json_array_extend(json_object_get(schema, "enum"), json_object_get(other, "enum")) == 0) {
+        json_decref(other);
+        return schema;
+    }
+    json_t *choices = json_object_get(schema, "anyOf");
+    if (choices != NULL) {
+        return json_unless_failed(schema, json_array_append_new(choices, other));
+    }
+    return JSON_OBJECT(
+        JSON_TAKE("anyOf", JSON_LIST(JSON_TAKE(NULL, schema), JSON_TAKE(NULL, other))));
+}
+
 json_t *shape_read(struct shape_reader *r)
 {
     json_t *schema = read_alternative(r);
     while (shape_accept(r, "|")) {
-        json_t *other = read_alternative(r);
-        if (json_array_extend(json_object_get(schema, "enum"), json_object_get(other, "enum")) ==
-            0) {
-            json_decref(other);
-        } else {
-            schema = JSON_OBJECT(
-                JSON_TAKE("anyOf", JSON_LIST(JSON_TAKE(NULL, schema), JSON_TAKE(NULL, other))));
-        }
+        schema = either(schema, read_alternative(r));
     }
     require(r, schema != NULL);
     return schema;

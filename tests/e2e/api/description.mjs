@@ -5,7 +5,7 @@ import { createRequire } from 'node:module';
 
 const JSON_TYPE = 'application/json';
 
-function closeObjects(key, value) {
+export function closeObjects(key, value) {
   const hasMembers = value?.type === 'object' && value.properties;
   return hasMembers ? { ...value, additionalProperties: false } : value;
 }

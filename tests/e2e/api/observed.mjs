@@ -1,12 +1,15 @@
-// Collects the answers that a test file gets, and compares them with the OpenAPI description when
-// it exits. The check therefore delays no request, and no retry hides a mismatch.
+// Collects the answers and chat messages that a test file gets, and compares them with the OpenAPI
+// and AsyncAPI documents when it exits. The check therefore delays no request, and no retry hides a
+// mismatch.
 // With WEIR_E2E_MISMATCHES=FILE, mismatches are appended to that file, and fail nothing.
 import { appendFileSync } from 'node:fs';
+import { ChatDescription } from './chat_description.mjs';
 import { Description } from './description.mjs';
 
 const BYTES_MAX = 32 << 20;
 const file = process.argv[1] ?? '';
 const answers = new Map();
+const chatMessages = new Map();
 let bytes = 0;
 let program;
 let isChecked = file.endsWith('.test.mjs');
@@ -28,6 +31,15 @@ export function observe(answer) {
   answers.set(key, { ...answer, method: method.toUpperCase(), text: kept });
 }
 
+/** Messages that differ only in their numbers, nonces and texts count once. */
+export function observeChat(text) {
+  if (!isChecked || bytes > BYTES_MAX) return;
+  const key = text.replace(/"(nonce|text)":"[^"\\]*"/g, '$1').replace(/\d+/g, '0');
+  if (chatMessages.has(key)) return;
+  bytes += text.length;
+  chatMessages.set(key, text);
+}
+
 /** Like fetch. The answer is observed when the test reads it as text or JSON. */
 export async function observedFetch(origin, path, options) {
   const response = await fetch(origin + path, options);
@@ -43,18 +55,26 @@ export async function observedFetch(origin, path, options) {
   return response;
 }
 
+function mismatchesOf(observed, Document) {
+  if (observed.size === 0) return [];
+  const document = new Document(program);
+  return [...observed.values()].flatMap((one) => document.mismatches(one));
+}
+
 /** An exception during the exit would leave the exit code at 0. */
 function findMismatches() {
   try {
-    const description = new Description(program);
-    return new Set([...answers.values()].flatMap((answer) => description.mismatches(answer)));
+    return new Set([
+      ...mismatchesOf(answers, Description),
+      ...mismatchesOf(chatMessages, ChatDescription),
+    ]);
   } catch (error) {
     return new Set([`the comparison has failed: ${error.message}`]);
   }
 }
 
 process.on('exit', () => {
-  if (!isChecked || !program || answers.size === 0) return;
+  if (!isChecked || !program) return;
   const found = findMismatches();
   if (found.size === 0) return;
   const lines = [...found].map((mismatch) => `${mismatch}\t${file}\n`).join('');
@@ -62,6 +82,6 @@ process.on('exit', () => {
     appendFileSync(process.env.WEIR_E2E_MISMATCHES, lines);
     return;
   }
-  console.error(`These answers differ from /api/openapi.json:\n${lines}`);
+  console.error(`These answers differ from /api/openapi.json or /api/asyncapi.json:\n${lines}`);
   process.exitCode = 1;
 });

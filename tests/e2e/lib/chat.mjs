@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { WebSocket } from 'ws';
+import { observeChat } from '../api/observed.mjs';
 import { sleep } from './cluster.mjs';
 
 export const nonce = () => randomBytes(8).toString('hex');
@@ -23,6 +24,7 @@ export class Chat {
     );
     c.socket.on('error', () => undefined); // 'close' follows
     c.socket.on('message', (data) => {
+      observeChat(String(data));
       c.received.push({ ...JSON.parse(data), receivedAt: Date.now() });
       c.wake();
     });

@@ -118,7 +118,7 @@ async function allRequests() {
   const query = `q=quaternion&url=${home.inner}/lesson&from_ms=0&to_ms=9000`;
   return [...rows.matchAll(/^\| `([A-Z]+) (\S+)`/gm)]
     .filter(([, method, path]) => method === 'GET' || /\/channels\/NAME/.test(path))
-    .filter(([, , path]) => !/^\/(metrics|api\/openapi)/.test(path))
+    .filter(([, , path]) => !/^\/(metrics|api\/(open|async)api)/.test(path))
     .map(([, method, row]) => {
       const path = row
         .replace('clips/ID', `clips/${clip}`)
