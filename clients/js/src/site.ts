@@ -11,6 +11,7 @@ import { CLOSED, WeirError } from './error.js';
 import { ClosableNetwork, type Fetch } from './net/network.js';
 import { Nodes } from './net/nodes.js';
 import { newNonce } from './net/nonce.js';
+import { Uploads, type UploadOptions } from './upload/uploads.js';
 
 export interface SiteOptions {
   /** The address of the site or of one of its nodes, such as `https://live.example.org`. */
@@ -48,6 +49,7 @@ export class Site {
   private readonly nodes: Nodes;
   private readonly logIn: Record<string, string>;
   private rooms: Rooms | undefined;
+  private uploads: Uploads | undefined;
   private learning: Promise<void> | undefined;
   private learntAt = -Infinity;
   private hasKeys = false;
@@ -109,6 +111,22 @@ export class Site {
     }
   }
 
+  /**
+   * Uploads a video or audio file as a draft of the channel. It resolves with the id when the site
+   * has all bytes. The conversion follows.
+   */
+  upload(channel: string, file: Blob, options: UploadOptions = {}): Promise<string> {
+    if (this.closing) return Promise.reject(new WeirError(CLOSED));
+    this.uploads ??= new Uploads({
+      nodes: this.nodes,
+      network: this.network,
+      logIn: this.logIn,
+      hasOwnFetch: this.options.fetch !== undefined,
+      request: (method, path) => this.request(method, path),
+    });
+    return this.uploads.send(channel, file, options);
+  }
+
   /** Joins the chat room of a channel. Listeners that are added at once miss no event. */
   room(name: string, options: RoomOptions = {}): Room {
     if (this.closing) throw new WeirError(CLOSED);
@@ -128,6 +146,7 @@ export class Site {
 
   /** Closes all rooms, and then ends all requests. After that, nothing keeps a program alive. */
   close(): Promise<void> {
+    this.uploads?.close();
     this.closing ??= Promise.resolve(this.rooms?.close()).then(() => this.network.close());
     return this.closing;
   }

@@ -50,7 +50,8 @@ function failureIn(text: string): Partial<Failure> | undefined {
   }
 }
 
-async function refusalOf(response: Response): Promise<Refused> {
+/** It throws if the response is not that of a node. */
+export async function refusalOf(response: Response): Promise<Refused> {
   const { status } = response;
   const text = await response.text();
   const failure = failureIn(text);

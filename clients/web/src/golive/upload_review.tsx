@@ -1,5 +1,6 @@
 // Says what an uploaded recording lacks, and lets the owner decide about its original file.
 import { useState } from 'preact/hooks';
+import { uploadsPath } from 'weir-client/upload/tus';
 import { clock, languageName } from '../app/format';
 import { toast } from '../app/toast';
 import { ask, type Upload, type UploadLoss, type UploadTrack } from '../net/api';
@@ -9,7 +10,6 @@ import { Icon } from '../parts/icon';
 import { explain } from '../parts/problem';
 import { size } from '../storage/size';
 import { t } from '../text';
-import { uploadsPath } from './upload_sender';
 
 interface Props {
   channel: string;

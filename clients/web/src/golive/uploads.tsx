@@ -1,5 +1,6 @@
 // Uploads files as recordings, and shows how far they are.
 import { useEffect } from 'preact/hooks';
+import { uploadsPath } from 'weir-client/upload/tus';
 import { useLoaded } from '../app/hooks';
 import { toast } from '../app/toast';
 import { ask, type Upload, type UploadList } from '../net/api';
@@ -8,7 +9,7 @@ import { explain, generalText, type Why } from '../parts/problem';
 import { readsEnglish, t } from '../text';
 import { size } from '../storage/size';
 import { UploadReview } from './upload_review';
-import { forget, send, sendings, uploadsPath, type Sending } from './upload_sender';
+import { forget, send, sendings, type Sending } from './upload_sender';
 
 const LIST_MS = 2000;
 // Systems know no media type for many of these extensions.
