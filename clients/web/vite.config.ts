@@ -1,5 +1,6 @@
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vite';
+import { library } from './tools/library/plugin';
 import { texts } from './tools/texts/plugin.mjs';
 
 // `npm run dev` shows the page against a running node: WEIR_NODE=http://127.0.0.1:8081.
@@ -25,7 +26,7 @@ function chunkFileNames({ moduleIds }: { moduleIds: string[] }) {
 }
 
 export default defineConfig({
-  plugins: [emoji, texts],
+  plugins: [emoji, texts, library(fileURLToPath(new URL('../..', import.meta.url)))],
   resolve: { alias: { 'weir-client': fileURLToPath(new URL('../js/src', import.meta.url)) } },
   build: {
     target: 'es2020',

@@ -89,6 +89,8 @@ create_channel() {
 
 wait_for "the node is ready" request /readyz
 [[ $(request /) == *"<script"* ]] || fail "the page is missing"
+[[ $(request /sdk/weir.js) == "// weir-client "* ]] || fail "the client library is missing"
+request /sdk/weir-client.tgz --output "$folder/weir-client.tgz"
 request /metrics | grep '^weir_build_info'
 
 admin users '{"name": "alice"}' >/dev/null

@@ -255,6 +255,15 @@ pack_debs() {
     done
 }
 
+# pack_library DIR TO: the npm archive, which the build of the page has made.
+pack_library() {
+    local version file
+    version=$(cat "$1/version")
+    file=$2/weir-client-${version%%+*}.tgz
+    install -D -m 644 clients/web/dist/sdk/weir-client.tgz "$file"
+    echo "$file"
+}
+
 # What clang-tidy needs: the compile commands and the generated headers.
 configure_lint() {
     local protos=(proto/*.proto proto/calls/*.proto)

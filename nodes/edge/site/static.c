@@ -23,6 +23,7 @@
 #define READS_MAX  4096
 #define KEPT_MAX   256
 #define ASSETS     "assets/"
+#define LIBRARY    "sdk/" /* only its files: a channel can have that name */
 #define PAGE       "index.html"
 
 struct kept_file {
@@ -138,6 +139,7 @@ const char *edge_static_type(const char *name, bool *ret_compress)
         {".webmanifest", "application/manifest+json", true},
         {".wasm", "application/wasm", true},
         {".txt", "text/plain; charset=utf-8", true},
+        {".tgz", "application/gzip", false},
     };
     *ret_compress = false;
     size_t n = strlen(name);
@@ -272,6 +274,9 @@ static void send_file(void *data, int status, struct http_body *body)
     entity.compress = compress;
     if (str_starts_with(name, ASSETS)) {
         entity.headers = EDGE_IMMUTABLE EDGE_PAGE_HEADERS;
+    } else if (str_starts_with(name, LIBRARY)) {
+        /* Browsers import a module from another origin, or into a local file, only with CORS. */
+        entity.headers = "Cache-Control: no-cache\r\n" EDGE_CORS EDGE_PAGE_HEADERS;
     } else if (strcmp(entity.content_type, EDGE_HTML) == 0) {
         entity.headers = edge_page_headers(false);
     } else if (str_starts_with(entity.content_type, "image/")) {

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { createServer } from 'node:https';
 import { tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Chat } from '../lib/chat.mjs';
 import { Cluster, freePorts, until } from '../lib/cluster.mjs';
@@ -130,6 +130,14 @@ test('the archive has at most 80 MB, with checksums, licences and a list of sour
   assert.match(read(tree, 'SOURCES'), /source package raft \d/);
   assert.match(read(tree, 'share/doc/weir/libraft/copyright'), /Canonical/);
   assert.match(read(tree, 'share/common-licenses/GPL-3'), /GENERAL PUBLIC LICENSE/);
+});
+
+test('the npm package is built beside the archive, which serves the same one', (t) => {
+  if (process.env.WEIR_ARCHIVE) return t.skip('the archive was built elsewhere');
+  const [release] = read(tree, 'VERSION').split('+');
+  const beside = fs.readFileSync(join(dirname(archive), `weir-client-${release}.tgz`));
+  assert.ok(beside.equals(fs.readFileSync(join(tree, 'share/weir/web/sdk/weir-client.tgz'))));
+  assert.match(read(tree, 'share/weir/web/sdk/weir.js'), /^\/\/ weir-client /);
 });
 
 test('the launcher works through a link, PATH or a relative path, and explains a failure', () => {
