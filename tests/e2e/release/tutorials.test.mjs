@@ -1,6 +1,6 @@
 // Follows each tutorial on a new cluster, and compares the output of its commands with the page.
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { top, until } from '../lib/cluster.mjs';
@@ -31,6 +31,13 @@ async function type(place, command, output) {
   return true;
 }
 
+/** With an old Node.js, the reader installs `ws`. The test can reach no registry. */
+function lendWebSocket() {
+  const modules = join(top, FOLDER, 'node_modules');
+  mkdirSync(modules);
+  symlinkSync(join(top, 'tests/e2e/node_modules/ws'), join(modules, 'ws'));
+}
+
 for (const name of readdirSync(PAGES)) {
   test(name, { timeout: 900_000 }, async (t) => {
     const up = `${FOLDER}/up`;
@@ -42,6 +49,7 @@ for (const name of readdirSync(PAGES)) {
     const place = new Workplace(join(top, FOLDER), env);
     t.after(() => place.close());
     await place.open();
+    if (!globalThis.WebSocket) lendWebSocket();
     for (const { command, output, path, text } of steps) {
       if (path) writeFileSync(join(top, path), text);
       else if (REPEATABLE.test(command)) await until(command, () => type(place, command, output));
