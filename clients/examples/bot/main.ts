@@ -1,5 +1,5 @@
 // A bot that greets, thanks followers, answers `!live`, and times out links. After a restart it
-// continues where it has stopped: docs/reference/library.md.
+// continues where it has stopped: docs/reference/clients/library.md.
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { Site, type Chat } from 'weir-client';
 import { WebSocket } from 'ws';
