@@ -7,7 +7,7 @@
 #include "net/json/grow.h"
 #include "views/accounts/accounts.h"
 
-#define SCOPES         "chat, channel, captions, account or admin"
+#define SCOPES         "chat, read, moderate, title, videos, captions, channel, account or admin"
 #define CLI_ARGS       struct admin_call
 #define USERS          "/api/admin/users"
 #define USER           USERS "/$0"
@@ -152,7 +152,8 @@ static const struct cli_option create_options[] = {
 /* The API would accept a mistyped scope, because the cluster secret may invent scopes. */
 static void take_scopes(struct cli_parser *p, char *list)
 {
-    static const char *const known[] = {"chat", "channel", "captions", "account", "admin"};
+    static const char *const known[] = {"chat",     "read",    "moderate", "title", "videos",
+                                        "captions", "channel", "account",  "admin"};
     const size_t n_known = sizeof(known) / sizeof(known[0]);
     json_t *scopes = json_array();
     char *rest = NULL;
@@ -243,7 +244,10 @@ const struct cli_command *const cli_user_commands[] = {
         .name = "token",
         .summary = "create a token for a user",
         .doc = "Create an API token for a user. By default, it can only write in chat. It is shown "
-               "only once.",
+               "only once. The scope `read` shows followers and statistics, `moderate` bans users "
+               "and removes messages, `title` changes title and category, and `videos` manages "
+               "videos. `channel` does everything in a channel, and can replace its stream key. "
+               "`account` acts for the user, and `admin` as staff or operator.",
         .options = token_options,
         ADMIN_REQUEST("POST", USER "/tokens", .secret = "token"),
     },

@@ -10,6 +10,7 @@
 #include "nodes/chat/link/forward.h"
 #include "nodes/chat/link/remote.h"
 #include "nodes/chat/other_room.h"
+#include "nodes/chat/scope.h"
 #include "nodes/runtime/json/load.h"
 #include "nodes/site/gate/text.h"
 #include "views/start/lag.h"
@@ -138,7 +139,8 @@ static bool admit(struct conn *c, const struct command *command, struct request 
         conn_error(c, "unauthorized", r->nonce, "%s needs a token: send auth first", command->name);
         return false;
     }
-    if ((command->needs & NEEDS_USER) != 0 && !conn_check_token(c, r->nonce, &r->identity)) {
+    if ((command->needs & NEEDS_USER) != 0 &&
+        (!conn_check_token(c, r->nonce, &r->identity) || !request_check_scope(c, r))) {
         return false;
     }
     if ((command->needs & NEEDS_ROOM) == 0) {

@@ -118,12 +118,6 @@ bool conn_check_token(struct conn *c, const char *nonce, struct account_identity
     return accept_lookup(c, checks_identity(c, ret_id), nonce);
 }
 
-bool chat_token_allowed(const struct account_identity *id)
-{
-    return id->n_scopes == 0 || account_has_scope(id, "chat") ||
-           account_has_scope(id, ACCOUNT_SESSION);
-}
-
 void conn_forget_login(struct conn *c)
 {
     if (c->token[0] != '\0') {

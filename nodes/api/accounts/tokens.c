@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "nodes/runtime/json/build.h"
+#include "nodes/runtime/token_scope.h"
 
 #define DAY_MS 86400000
 
@@ -44,9 +45,47 @@ void token_withdraw(struct api_request *req, const char *token)
     }
 }
 
+/* The position; n_scopes: it is absent. */
+static size_t find_scope(const Weir__TokenIssue *m, enum token_scope scope)
+{
+    size_t i = 0;
+    while (i < m->n_scopes && strcmp(m->scopes[i], token_scope_names[scope]) != 0) {
+        i++;
+    }
+    return i;
+}
+
+/* There is one scope more than a record holds. `channel` includes `title`. */
+static void fit_scopes(struct api_request *req, Weir__TokenIssue *m)
+{
+    const size_t title = find_scope(m, TOKEN_TITLE);
+    if (m->n_scopes <= ACCOUNT_SCOPES_MAX) {
+        return;
+    }
+    if (title == m->n_scopes || find_scope(m, TOKEN_CHANNEL) == m->n_scopes) {
+        api_refuse(req, "scopes", "malformed", "scopes: a token has at most %d",
+                   ACCOUNT_SCOPES_MAX);
+        return;
+    }
+    m->scopes[title] = m->scopes[--m->n_scopes];
+}
+
+/* Nodes of 0.5 give no rights for a newer scope, so its token would fail on some of them. Programs
+ * with the cluster secret have always been able to use those names. */
+static void store_scopes(struct api_request *req, Weir__TokenIssue *m)
+{
+    for (size_t i = 0; i < m->n_scopes; i++) {
+        const char *stored = token_scope_stored(m->scopes[i]);
+        if (strcmp(stored, m->scopes[i]) != 0 && req->who.user[0] != '\0') {
+            (void)api_require_rules(req, VIEW_ACCOUNTS, m->user, VIEW_RULES_16);
+        }
+        m->scopes[i] = message_text(stored);
+    }
+}
+
 static bool issue_for_user(struct api_request *req, char ret_token[ACCOUNT_SECRET_MAX])
 {
-    char *scopes[ACCOUNT_SCOPES_MAX] = {message_text("chat")};
+    char *scopes[TOKEN_SCOPES] = {message_text("chat")};
     Weir__TokenIssue m = WEIR__TOKEN_ISSUE__INIT;
     m.user = req->user.name;
     m.scopes = scopes;
@@ -57,6 +96,8 @@ static bool issue_for_user(struct api_request *req, char ret_token[ACCOUNT_SECRE
     if (req->who.user[0] != '\0' && api_check_limits(req, "scopes") && m.n_scopes == 0) {
         api_refuse(req, "scopes", "scopes", "scopes: at least one was expected");
     }
+    fit_scopes(req, &m);
+    store_scopes(req, &m);
     if (days > 0 && api_require_rules(req, VIEW_ACCOUNTS, m.user, VIEW_RULES_2)) {
         m.expires_ms = api_now_ms(req) + (int64_t)days * DAY_MS;
     }
@@ -113,18 +154,22 @@ static void post_own_token(struct api_request *req)
 
 /* --- Listing --- */
 
-static int add_token(void *data, const struct account_token *t)
+static json_t *token_json(const struct account_token *t)
 {
     char id[ACCOUNT_TOKEN_ID_SIZE];
     json_t *scopes = json_array();
     account_token_id(t->hash, id);
     for (uint32_t i = 0; i < t->n_scopes; i++) {
-        scopes = json_with_element(scopes, json_string(t->scopes[i]));
+        scopes = json_with_element(scopes, json_string(token_scope_shown(t->scopes[i])));
     }
-    json_t *token = JSON_OBJECT(JSON_TEXT("id", id), JSON_TAKE("scopes", scopes),
-                                JSON_INT("created_ms", t->issued_ms),
-                                JSON_INT("expires_ms", t->expires_ms), JSON_TEXT("name", t->name));
-    return json_array_append_new(data, token) == 0 ? 0 : WEIR_ENOMEM;
+    return JSON_OBJECT(JSON_TEXT("id", id), JSON_TAKE("scopes", scopes),
+                       JSON_INT("created_ms", t->issued_ms), JSON_INT("expires_ms", t->expires_ms),
+                       JSON_TEXT("name", t->name));
+}
+
+static int add_token(void *data, const struct account_token *t)
+{
+    return json_array_append_new(data, token_json(t)) == 0 ? 0 : WEIR_ENOMEM;
 }
 
 json_t *tokens_json(struct api_request *req)
@@ -161,6 +206,26 @@ static void get_own(struct api_request *req)
         }
     }
     api_reply(req, 200, JSON_OBJECT(JSON_TEXT("user", req->who.user), JSON_TAKE("tokens", list)));
+}
+
+static int prepare_if_current(void *data, const struct account_token *t)
+{
+    struct api_request *req = data;
+    if (!has_hash(req->who.token, t)) {
+        return 0;
+    }
+    json_t *user = JSON_OBJECT(JSON_TEXT("user", req->user.name),
+                               JSON_TEXT("display_name", req->user.display_name));
+    api_prepare(req, 200, json_with_fields(user, token_json(t)));
+    return 1;
+}
+
+static void get_current(struct api_request *req)
+{
+    if (api_find_self(req)) {
+        int rc = accounts_tokens(req->views, req->who.user, prepare_if_current, req);
+        (void)api_check(req, rc == 0 ? WEIR_ENOTFOUND : rc, "token");
+    }
 }
 
 /* --- Revoking --- */
@@ -221,20 +286,22 @@ static void delete_own(struct api_request *req)
 
 static const struct field token_fields[] = {
     OPTIONAL("name", STRING, .max = ACCOUNT_TOKEN_NAME_MAX, PRINTABLE, DEFERRED),
-    OPTIONAL("scopes", STRINGS, .items_max = ACCOUNT_SCOPES_MAX, .code = "scopes", DEFERRED,
-             ONE_OF("chat", "channel", "captions", "account", "admin")),
+    OPTIONAL("scopes", STRINGS, .items_max = TOKEN_SCOPES, .code = "scopes", DEFERRED,
+             ONE_IN(token_scope_names)),
     OPTIONAL("days", INTEGER),
     {0}};
 
 const struct endpoint api_tokens[] = {
     API_ROW("POST", "/api/me/tokens", API_USER, AT_ANY, NO_PURGE, post_own_token, token_fields,
-            "201 NewToken",
-            "an API token, with the scopes chat, channel, captions, account or admin",
+            "201 NewToken", "an API token, which may do what its scopes allow",
             .limit = LIMIT_RIGHTS),
     API_ROW("POST", "/api/admin/users/NAME/tokens", API_OPERATOR, AT_ANY, NO_PURGE, post_token,
             token_fields, "201 NewToken", "issues a token; it is shown only now"),
     API_ROW("GET", "/api/me/tokens", API_USER, AT_ANY, UNCACHED, get_own, NULL, "TokenList",
             "the user's sessions and tokens"),
+    API_ROW("GET", "/api/me/token", API_USER, AT_ANY, UNCACHED, get_current, NULL, "CurrentToken",
+            "the user and the scopes of the token that asks", .ignores_private = true,
+            .scopes = ANY_TOKEN),
     API_ROW("DELETE", "/api/me/tokens/ID", API_USER, AT_ANY, NO_PURGE, delete_own, NULL,
             "{user, revoked}", "revokes a session or a token on every node", .pass = true),
     API_ROW("GET", "/api/admin/users/NAME/tokens", API_OPERATOR, AT_ANY, UNCACHED, get_tokens, NULL,

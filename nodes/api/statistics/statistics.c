@@ -12,11 +12,12 @@
 
 static int write_periods(struct statistics_page *page)
 {
+    const bool shows_income = !page->list->req->who.has_narrow_scope;
     int rc = 0;
     while (rc == 0 && page->list->n < page->n) {
         const struct period *p = &page->periods[page->list->n];
-        json_t *more =
-            JSON_OBJECT(JSON_INT("follows", p->follows), JSON_SHARE("income", p->income));
+        json_t *more = JSON_OBJECT(JSON_INT("follows", p->follows),
+                                   JSON_WHEN(shows_income, JSON_SHARE("income", p->income)));
         if (json_object_update_new(p->item, more) != 0) {
             return WEIR_ENOMEM;
         }

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "nodes/chat/irc/irc.h"
+#include "nodes/chat/scope.h"
 
 static void on_accept(struct env_listener *listener, struct env_stream *stream)
 {
@@ -25,8 +26,9 @@ void irc_validate(const struct endpoint_call *call)
     } else {
         (void)snprintf(json, sizeof(json),
                        "{\"client_id\":\"weir\",\"login\":\"%s\",\"user_id\":\"%lld\",\"scopes\":["
-                       "\"chat:read\",\"chat:edit\"]}",
-                       id.user.name, (long long)irc_id(id.user.name));
+                       "\"chat:read\"%s]}",
+                       id.user.name, (long long)irc_id(id.user.name),
+                       chat_token_may_write(&id) ? ",\"chat:edit\"" : "");
         http_respond_json(ex, 200, json);
     }
 }

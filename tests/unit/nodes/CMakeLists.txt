@@ -32,6 +32,9 @@ weir_test(children SOURCES runtime/test_children.c LIBS virtual_env ${fake_proce
 weir_test(disk_forecast SOURCES runtime/test_disk_forecast.c
   DEPS nodes/shared nodes/detour nodes/homes store media views proto net clients/log log config
     base)
+weir_test(token_scope SOURCES runtime/test_token_scope.c
+  DEPS nodes/shared nodes/detour nodes/homes store media views proto net clients/log log config
+    base)
 weir_test(log_allowance SOURCES runtime/test_log_allowance.c
   DEPS nodes/shared nodes/detour nodes/homes store media views proto net clients/log log config
     base)

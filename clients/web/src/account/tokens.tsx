@@ -11,7 +11,16 @@ import { Icon } from '../parts/icon';
 import { explain } from '../parts/problem';
 import { t } from '../text';
 
-const SCOPES = ['chat', 'channel', 'captions', 'account'] as const;
+const SCOPES = [
+  'chat',
+  'read',
+  'moderate',
+  'title',
+  'videos',
+  'captions',
+  'channel',
+  'account',
+] as const;
 const LIFETIMES = [30, 90, 365, 0];
 
 const lifetime = (days: number) => (days === 0 ? t.noEnd : t.daysLong(days));

@@ -33,14 +33,14 @@ export function videoViewsOf(period: Period): number {
 
 /** Those in which any of the periods has income. */
 export function currenciesOf(periods: Period[]): Currency[] {
-  const all = new Map(periods.flatMap((period) => Object.entries(period.income)));
+  const all = new Map(periods.flatMap((period) => Object.entries(period.income ?? {})));
   return [...all]
     .map(([currency, { digits }]) => ({ currency, digits }))
     .sort((a, b) => a.currency.localeCompare(b.currency));
 }
 
 export function incomeOf(period: Period, { currency }: Currency): number {
-  return period.income[currency]?.minor ?? 0;
+  return period.income?.[currency]?.minor ?? 0;
 }
 
 /** undefined: no player has reported. */
