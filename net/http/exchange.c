@@ -8,20 +8,24 @@
 #include <strings.h>
 
 #include "base/system/blocks.h"
+#include "base/text/affix.h"
 #include "base/text/strbuf.h"
 #include "base/text/url.h"
+#include "net/http/api_errors.h"
 #include "net/http/caching.h"
 #include "net/http/digits.h"
 #include "net/http/http2.h"
 #include "net/http/in_place.h"
 #include "net/http/internal.h"
 #include "net/http/pieces.h"
+#include "net/http/query.h"
 #include "net/http/relayed.h"
 #include "net/http/tus.h"
 
-#define PRIVATE_HEADER  "Cache-Control: private, no-store\r\n"
-#define TEXT_ANSWER_MAX 2048
-#define PIECE           16384 /* of a reply with a file: sent by copying */
+#define PRIVATE_HEADER    "Cache-Control: private, no-store\r\n"
+#define TEXT_ANSWER_MAX   2048
+#define BUDGET_WAIT_MAX_S 600
+#define PIECE             16384 /* of a reply with a file: sent by copying */
 
 struct http_exchange *exchange_new(struct http_conn *conn, const void *head, size_t n,
                                    int *ret_status, const char **ret_why)
@@ -65,6 +69,7 @@ void exchange_free(struct http_exchange *ex)
     free(ex->query);
     free(ex->raw);
     free(ex->destination);
+    free(ex->success_lines);
     free(ex);
 }
 
@@ -233,6 +238,19 @@ void http_charge(const struct http_exchange *ex, uint64_t took_ns)
     }
 }
 
+/* A program waits as long as it is told. Others, such as crawlers, are told a second. */
+static unsigned budget_wait_s(const struct http_exchange *ex)
+{
+    const struct http_budget *budget = &ex->conn->server->budget;
+    const uint64_t address = exchange_address(ex), now_ns = env_now_ns(ex->env);
+    const unsigned most_s = str_starts_with(http_path(ex), "/api/") ? BUDGET_WAIT_MAX_S : 1;
+    unsigned s = 1;
+    while (s < most_s && !http_budget_left(budget, address, now_ns + s * 1000000000ULL)) {
+        s++;
+    }
+    return s;
+}
+
 bool http_within_budget(struct http_exchange *ex)
 {
     struct http_conn *conn = ex->conn;
@@ -246,8 +264,10 @@ bool http_within_budget(struct http_exchange *ex)
                                "their share of the server's time "
                                "(limits.request_ms_per_address)\n";
     metric_add(conn->server->over_budget, 1);
-    http_respond(ex, 429, "text/plain; charset=utf-8",
-                 "Retry-After: 1\r\nCache-Control: no-store\r\n" HTTP_OPEN,
+    char headers[160];
+    (void)str_print(headers, sizeof(headers),
+                    "Retry-After: %u\r\nCache-Control: no-store\r\n" HTTP_OPEN, budget_wait_s(ex));
+    http_respond(ex, 429, "text/plain; charset=utf-8", headers,
                  http_body_copy(text, sizeof(text) - 1));
     return false;
 }
@@ -275,21 +295,43 @@ static void query_split(struct http_exchange *ex)
     ex->query_len = o;
 }
 
-const char *http_query(struct http_exchange *ex, const char *name)
+static const char *string_behind(const char *text)
+{
+    return text + strlen(text) + 1;
+}
+
+const char *http_query_next(struct http_exchange *ex, const char *previous)
 {
     if (ex->query == NULL && ex->head.query != 0) {
         query_split(ex);
     }
-    size_t at = 0;
-    while (ex->query != NULL && at < ex->query_len) {
-        const char *key = ex->query + at;
-        const char *value = key + strlen(key) + 1;
+    if (ex->query == NULL) {
+        return NULL;
+    }
+    const char *name = previous != NULL ? string_behind(string_behind(previous)) : ex->query;
+    return name < ex->query + ex->query_len ? name : NULL;
+}
+
+const char *http_query(struct http_exchange *ex, const char *name)
+{
+    for (const char *key = NULL; (key = http_query_next(ex, key)) != NULL;) {
         if (strcmp(key, name) == 0) {
-            return value;
+            return string_behind(key);
         }
-        at = (size_t)(value - ex->query) + strlen(value) + 1;
     }
     return NULL;
+}
+
+const char *http_query_lower(struct http_exchange *ex, const char *name)
+{
+    const char *value = http_query(ex, name);
+    if (value == NULL) {
+        return NULL;
+    }
+    for (char *at = ex->query + (value - ex->query); *at != '\0'; at++) {
+        *at = (char)tolower((unsigned char)*at);
+    }
+    return value;
 }
 
 int http_query_number(struct http_exchange *ex, const char *name, int base, uint64_t max,
@@ -557,6 +599,26 @@ static void send_answer(struct http_exchange *ex, const struct http_answer *a)
     }
 }
 
+void http_add_to_success(struct http_exchange *ex, const char *lines)
+{
+    free(ex->success_lines);
+    ex->success_lines = strdup(lines);
+}
+
+static void add_success_lines(const struct http_exchange *ex, struct http_answer *answer,
+                              struct bytes *room)
+{
+    const char *lines = ex->success_lines;
+    if (memmem(answer->headers, strlen(answer->headers), lines, strcspn(lines, "\r")) != NULL) {
+        return; /* the request was forwarded, and the next hop has added them */
+    }
+    bytes_printf(room, "%s%s", answer->more, lines);
+    bytes_put_u8(room, 0);
+    if (bytes_error(room) == 0) {
+        answer->more = (const char *)room->data;
+    }
+}
+
 void exchange_answer(struct http_exchange *ex, const struct http_answer *a)
 {
     if (ex->piece_of != NULL) {
@@ -564,7 +626,8 @@ void exchange_answer(struct http_exchange *ex, const struct http_answer *a)
         return;
     }
     struct http_answer completed = *a;
-    struct bytes room, tus_room;
+    struct bytes room, tus_room, more_room;
+    bytes_init(&more_room, HTTP_HEAD_MAX);
     bytes_init(&tus_room, HTTP_HEAD_MAX);
     bytes_init(&room, strlen(a->headers) + HTTP_HEAD_MAX);
     const char *headers = caching_complete(ex, a->status, a->headers, &room);
@@ -572,7 +635,13 @@ void exchange_answer(struct http_exchange *ex, const struct http_answer *a)
     if (ex->is_tus) {
         tus_complete(ex, &completed, &tus_room);
     }
+    if (a->status >= 400) {
+        api_error_complete(ex, &completed, &more_room);
+    } else if (ex->success_lines != NULL) {
+        add_success_lines(ex, &completed, &more_room);
+    }
     send_answer(ex, &completed);
+    bytes_close(&more_room);
     bytes_close(&tus_room);
     bytes_close(&room);
 }
@@ -611,23 +680,29 @@ void http_respond_json(struct http_exchange *ex, int status, const char *json)
 
 void conn_refuse(struct http_conn *conn, int status, const char *text)
 {
-    struct http_body *body = NULL;
+    struct bytes room;
     char line[256];
     size_t len = str_shorten(line, sizeof(line), "%d %s: %s\n", status, http_reason(status), text);
-    body = http_body_copy(line, len);
-    const struct http_answer a = {.status = status,
-                                  .content_type = "text/plain; charset=utf-8",
-                                  .headers = PRIVATE_HEADER,
-                                  .more = "",
-                                  .len = body != NULL ? body->len : 0};
-    struct http_reply *reply = body == NULL ? NULL : reply_new(conn, &a, true);
+    struct http_body *body = http_body_copy(line, len);
+    struct http_answer a = {.status = status,
+                            .content_type = "text/plain; charset=utf-8",
+                            .headers = PRIVATE_HEADER,
+                            .more = "",
+                            .body = body,
+                            .len = body != NULL ? body->len : 0};
+    bytes_init(&room, HTTP_HEAD_MAX);
+    if (conn->ex != NULL) {
+        api_error_complete(conn->ex, &a, &room);
+    }
+    struct http_reply *reply = a.body == NULL ? NULL : reply_new(conn, &a, true);
+    bytes_close(&room);
     if (reply == NULL) {
-        http_body_unref(body);
+        http_body_unref(a.body);
         conn_close(conn);
         return;
     }
-    reply->body = body;
-    reply->len = body->len;
+    reply->body = a.body;
+    reply->len = a.len;
     if (conn->ex != NULL) {
         exchange_free(conn->ex);
         conn->ex = NULL;

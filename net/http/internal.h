@@ -157,16 +157,17 @@ struct http_exchange {
     size_t query_len;
     uint8_t *raw; /* of a request with Upgrade: its head as it came */
     size_t raw_len;
-    char *destination; /* net/http/relayed.h */
-    bool unread;       /* refused before its body was read: the answer ends the connection */
-    bool is_private;   /* http_keep_private */
-    bool is_protected; /* http_mark_protected */
-    bool is_shared;    /* http_share_briefly */
-    bool is_for_relay; /* http_keep_for_relay */
-    uint64_t right;    /* http_share_with_admitted */
-    bool relayed;      /* net/http/relayed.h */
-    bool is_tus;       /* net/http/tus.h */
-    bool came_as_head; /* with is_tus: before the override of its method */
+    char *destination;   /* net/http/relayed.h */
+    char *success_lines; /* http_add_to_success; NULL: none */
+    bool unread;         /* refused before its body was read: the answer ends the connection */
+    bool is_private;     /* http_keep_private */
+    bool is_protected;   /* http_mark_protected */
+    bool is_shared;      /* http_share_briefly */
+    bool is_for_relay;   /* http_keep_for_relay */
+    uint64_t right;      /* http_share_with_admitted */
+    bool relayed;        /* net/http/relayed.h */
+    bool is_tus;         /* net/http/tus.h */
+    bool came_as_head;   /* with is_tus: before the override of its method */
     struct http_head head;
     char text[];
 };

@@ -10,6 +10,7 @@
 #include "nodes/api/reason.h"
 #include "nodes/api/request.h"
 #include "nodes/api/shared_bans.h"
+#include "nodes/runtime/conventions.h"
 #include "nodes/runtime/token_scope.h"
 #include "nodes/services/admission/guard.h"
 #include "nodes/services/forwarding/view_guard.h"
@@ -187,6 +188,14 @@ static void require_private(struct api_request *req)
     }
 }
 
+static void note_ignored(struct api_request *req)
+{
+    if (req->ex != NULL) {
+        req->ignored_fields =
+            api_own_json(req, endpoint_note_ignored(req->endpoint, req->ex, req->body));
+    }
+}
+
 static void run_endpoint(struct api_request *req)
 {
     const struct endpoint *e = req->endpoint;
@@ -196,6 +205,7 @@ static void run_endpoint(struct api_request *req)
     if (endpoint_takes_json(e)) {
         api_parse_body(req);
     }
+    note_ignored(req);
     if (strcmp(e->method, "GET") != 0) {
         api_await_rules(req);
     }

@@ -1,11 +1,14 @@
 #include "nodes/api/dated_list.h"
 
 #include <inttypes.h>
+#include <sys/param.h>
+
+#include "nodes/runtime/conventions.h"
 
 bool dated_list_begin(struct api_request *req, struct dated_list *list)
 {
     /* A step at a home has no row that declares it. */
-    const struct field limit_field = LIMIT_FIELD((int64_t)list->max);
+    const struct field limit_field = LIMIT_FIELD((int64_t)MAX(list->max, PAGE_LIMIT_MAX));
     const json_t *limit = api_query_field(req, &limit_field);
     const char *after = api_query(req, "after");
     uint64_t after_ms = 0;
@@ -14,7 +17,9 @@ bool dated_list_begin(struct api_request *req, struct dated_list *list)
     }
     list->after_ms = (int64_t)after_ms;
     list->is_page = after != NULL || limit != NULL;
-    list->max = limit != NULL ? (size_t)json_integer_value(limit) : list->max;
+    if (limit != NULL) {
+        list->max = MIN((size_t)json_integer_value(limit), list->max);
+    }
     list->items = api_own_json(req, json_array());
     return !req->answered;
 }

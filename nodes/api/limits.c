@@ -107,8 +107,9 @@ static void refuse(struct api_request *req, enum api_limit limit, uint32_t max, 
     if (limits[limit].code != NULL) {
         api_error(req, 409, limits[limit].code, "at most %u %s", max, limits[limit].what);
     } else {
-        api_error(req, 429, "rate_limited", "at most %u %s; try again in %" PRId64 " min", max,
-                  limits[limit].what, wait_ms / 60000 + 1);
+        api_error_for(req, wait_ms, 429, "rate_limited",
+                      "at most %u %s; try again in %" PRId64 " min", max, limits[limit].what,
+                      wait_ms / 60000 + 1);
     }
 }
 

@@ -7,6 +7,7 @@
 #include "base/text/strbuf.h"
 #include "nodes/api/homes.h"
 #include "nodes/api/slices.h"
+#include "nodes/runtime/conventions.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/runtime/json/dump.h"
 
@@ -338,7 +339,7 @@ static bool cursor_parse(const struct api_request *req, const char *after,
 
 struct api_list *api_list_new_paged(struct api_request *req, const char *what, api_list_step step)
 {
-    static const struct field limit_field = LIMIT_FIELD(API_PAGE_MAX);
+    static const struct field limit_field = PAGE_LIMIT_FIELD;
     char cursor[API_CURSOR_MAX] = "";
     if (!api_is_awaited(req)) {
         return NULL;

@@ -6,6 +6,7 @@
 
 #include "net/json/grow.h"
 #include "nodes/api/homes.h"
+#include "nodes/runtime/conventions.h"
 
 #define BLANKS " \t\r\n"
 
@@ -21,6 +22,8 @@ void api_parse_body(struct api_request *req)
         api_error(req, 400, "malformed", "body: line %d: %s", why.line, why.text);
     } else if (!json_is_object(req->body)) {
         api_error(req, 400, "malformed", "body: a JSON object was expected");
+    } else {
+        names_lower_body(req->endpoint->takes, req->body);
     }
 }
 

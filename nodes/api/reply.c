@@ -1,9 +1,7 @@
 /* Answers of the API. */
-#include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/param.h>
 
 #include "base/metrics.h"
 #include "base/text/strbuf.h"
@@ -15,8 +13,9 @@
 #include "nodes/runtime/json/dump.h"
 #include "views/stop/stop.h"
 
-#define HEADERS_MAX 16384
-#define READABLE    "Access-Control-Allow-Origin: *\r\n"
+#define HEADERS_MAX       16384
+#define RETRY_HEADER_SIZE 48
+#define READABLE          "Access-Control-Allow-Origin: *\r\n"
 
 struct http_exchange *api_take_exchange(struct api_request *req)
 {
@@ -63,6 +62,28 @@ static void respond(struct api_request *req, int status, struct http_body *body,
     http_respond(ex, status, "application/json", all, body);
 }
 
+/* It copies the object, which the handler may share. */
+static json_t *with_ignored_fields(const struct api_request *req, int status, json_t *json)
+{
+    if (req->ignored_fields == NULL || status >= 400 || !json_is_object(json)) {
+        return json;
+    }
+    json_t *copy = json_copy(json);
+    json_decref(json);
+    return json_with_field(copy, "ignored_fields", json_incref(req->ignored_fields));
+}
+
+/* The time is a member of the error, because only the JSON comes back from a step at a home. */
+static const char *retry_header(const json_t *failure, char ret_header[RETRY_HEADER_SIZE])
+{
+    const json_int_t wait_ms = json_integer_value(json_object_get(failure, "retry_ms"));
+    if (wait_ms <= 0) {
+        return "";
+    }
+    (void)snprintf(ret_header, RETRY_HEADER_SIZE, "Retry-After: %lld\r\n", (wait_ms + 999) / 1000);
+    return ret_header;
+}
+
 static void reply(struct api_request *req, int status, json_t *json, const char *access,
                   const char *headers)
 {
@@ -79,6 +100,7 @@ static void reply(struct api_request *req, int status, json_t *json, const char 
     if (!req->answered) {
         req->status = status;
     }
+    json = with_ignored_fields(req, status, json);
     char *text = api_is_awaited(req) ? json_dump_printable(json) : NULL;
     json_decref(json);
     struct http_body *body = text == NULL ? NULL : http_body_new((uint8_t *)text, strlen(text));
@@ -92,8 +114,9 @@ void api_reply_with(struct api_request *req, int status, json_t *json, const cha
 
 void api_reply(struct api_request *req, int status, json_t *json)
 {
+    char retry[RETRY_HEADER_SIZE];
     /* A page whose node fails asks another one, which is another origin. */
-    reply(req, status, json, READABLE, "");
+    reply(req, status, json, READABLE, status >= 400 ? retry_header(json, retry) : "");
 }
 
 void api_reply_body(struct api_request *req, struct http_body *body, const char *headers)
@@ -166,32 +189,38 @@ json_t *api_message(const char *fmt, va_list args)
     return json_string(shown);
 }
 
-void api_error(struct api_request *req, int status, const char *code, const char *fmt, ...)
+/* `wait_ms` is 0 if it is unknown. */
+static void reply_error(struct api_request *req, int status, const char *code, json_t *message,
+                        int64_t wait_ms)
 {
-    va_list args;
     if (status >= 500 && req->error_page != NULL) {
+        json_decref(message);
         api_count(req, API_FAILED);
         api_redirect(req, req->error_page, "");
         return;
     }
+    api_reply(req, status,
+              JSON_OBJECT(JSON_TEXT("error", code), JSON_TAKE("message", message),
+                          JSON_WHEN(wait_ms > 0, JSON_INT("retry_ms", wait_ms))));
+}
+
+void api_error(struct api_request *req, int status, const char *code, const char *fmt, ...)
+{
+    va_list args;
     va_start(args, fmt);
     json_t *message = api_message(fmt, args);
     va_end(args);
-    api_reply(req, status, JSON_OBJECT(JSON_TEXT("error", code), JSON_TAKE("message", message)));
+    reply_error(req, status, code, message, 0);
 }
 
 void api_error_for(struct api_request *req, int64_t wait_ms, int status, const char *code,
                    const char *fmt, ...)
 {
-    char header[48];
     va_list args;
-    (void)snprintf(header, sizeof(header), "Retry-After: %" PRId64 "\r\n",
-                   MAX((wait_ms + 999) / 1000, 1));
     va_start(args, fmt);
     json_t *message = api_message(fmt, args);
     va_end(args);
-    reply(req, status, JSON_OBJECT(JSON_TEXT("error", code), JSON_TAKE("message", message)),
-          READABLE, header);
+    reply_error(req, status, code, message, wait_ms);
 }
 
 void api_error_later(struct api_request *req, uint64_t us, int status, const char *code,

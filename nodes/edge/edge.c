@@ -34,6 +34,7 @@
 #include "nodes/edge/playback/request.h"
 #include "nodes/edge/playback/sums.h"
 #include "nodes/homes/homes.h"
+#include "nodes/runtime/conventions.h"
 #include "nodes/runtime/json/members.h"
 #include "nodes/services/admission/guard.h"
 #include "nodes/services/dispatch.h"
@@ -380,8 +381,8 @@ static const struct endpoint endpoints[] = {
                TAKES(SHARED_FIELD), "Overview",
                "length, chapters, cuts and chat activity of a broadcast"),
     PUBLIC_GET("/api/channels/NAME/clips", AT_HOME, CACHED_PAGE, edge_api_clips,
-               TAKES(LIMIT_FIELD(EDGE_LIST_MAX), AFTER_FIELD, OPTIONAL("personal", STRING)),
-               "ClipPage", "clips of a channel, newest first", .cache_by = "after limit",
+               TAKES(PAGE_LIMIT_FIELD, AFTER_FIELD, OPTIONAL("personal", STRING)), "ClipPage",
+               "clips of a channel, newest first", .cache_by = "after limit",
                .takes_video_link = true),
     PUBLIC_GET("/api/channels/NAME/clips/ID", AT_HOME, CACHED_PAGE, edge_api_clip,
                TAKES(SHARED_FIELD), "Clip", "one clip", .takes_video_link = true),

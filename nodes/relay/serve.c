@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "net/http/preflight.h"
+#include "net/http/query.h"
 #include "net/json/text.h"
 #include "nodes/edge/playback/collector.h"
 #include "nodes/program/https.h"
@@ -141,7 +142,7 @@ static void on_steer(void *data, struct http_exchange *ex)
         forward_refuse(ex, 503, "this relay does not reach the cluster");
         return;
     }
-    json_t *relays = steering_relays_json(s->node, ex, http_query(ex, "channel"));
+    json_t *relays = steering_relays_json(s->node, ex, http_query_lower(ex, "channel"));
     json_t *answer = json_is_null(relays) ? json_object() : json_pack("{s:o}", "relays", relays);
     char *text = json_to_text(answer, JSON_COMPACT);
     struct http_body *body = text != NULL ? http_body_new((uint8_t *)text, strlen(text)) : NULL;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "net/http/caching.h"
+#include "nodes/runtime/conventions.h"
 #include "nodes/runtime/endpoint_lookup.h"
 #include "nodes/runtime/url_parts.h"
 #include "nodes/services/admission/endpoint.h"
@@ -98,6 +99,7 @@ static void handle(void *data, struct http_exchange *ex)
         endpoint_respond_unknown(ex);
         return;
     }
+    names_lower_query(route->endpoint->takes, ex);
     if (route->endpoint->place == AT_HOME && home_forward_channel(route->node, ex, call.name)) {
         return;
     }
@@ -117,6 +119,7 @@ static void handle(void *data, struct http_exchange *ex)
         http_share_briefly(ex);
     }
     if (route->endpoint->serve != NULL) {
+        json_decref(endpoint_note_ignored(route->endpoint, ex, NULL));
         route->endpoint->serve(&call);
     } else {
         route->runner->run(&call);

@@ -7,6 +7,7 @@ const PAGE = 'docs/reference/api.md';
 /** The position of the code among the arguments of each function that responds with an error. */
 const CODE_AT: Record<string, number> = {
   api_error: 2,
+  api_error_for: 3,
   api_field_error: 3,
   api_refuse: 2,
   chat_http_refuse: 2,

@@ -53,12 +53,17 @@ export function fieldsOf(
 export const meaningOf = ({ description = '' }: { description?: string }) =>
   md.escaped(description);
 
+/** The overview describes it once, for all changes. */
+const isOwn = ({ name }: { name: string }) => name !== 'ignored_fields';
+
 export function responseTable(schema: Schema): string {
-  const rows = fieldsOf(schema).map(({ name, schema, isRequired }) => [
-    md.code(isRequired ? name : `${name}?`),
-    typeOf(schema),
-    meaningOf(schema),
-  ]);
+  const rows = fieldsOf(schema)
+    .filter(isOwn)
+    .map(({ name, schema, isRequired }) => [
+      md.code(isRequired ? name : `${name}?`),
+      typeOf(schema),
+      meaningOf(schema),
+    ]);
   return md.table(['field', 'type', 'meaning'], rows);
 }
 

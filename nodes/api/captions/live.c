@@ -62,6 +62,17 @@ static const char *read_id(struct api_request *req)
     return api_text(req, "id");
 }
 
+/* The cues of a second are counted anew in the next one, and the bytes of a minute likewise. */
+static int64_t rate_wait_ms(const struct api_request *req)
+{
+    const struct lifecycle_channel *c = lifecycle_live(req->views, req->name);
+    struct caption_stream s;
+    const bool is_second_full = c != NULL &&
+                                captions_stream(req->views, req->name, c->since_ms, &s) == 0 &&
+                                s.in_second >= CAPTION_CUES_PER_S;
+    return is_second_full ? 1000 : 60000;
+}
+
 static bool check_verdict(struct api_request *req)
 {
     if (req->verdict == VERDICT_NOT_FOUND) {
@@ -70,9 +81,9 @@ static bool check_verdict(struct api_request *req)
     } else if (req->verdict == VERDICT_ORDER) {
         refuse_date(req);
     } else if (req->verdict == VERDICT_RATE) {
-        api_error(req, 429, "rate_limited",
-                  "at most %d cues a second, and %u KiB a minute in each language",
-                  CAPTION_CUES_PER_S, CUE_MINUTE_BYTES_MAX >> 10);
+        api_error_for(req, rate_wait_ms(req), 429, "rate_limited",
+                      "at most %d cues a second, and %u KiB a minute in each language",
+                      CAPTION_CUES_PER_S, CUE_MINUTE_BYTES_MAX >> 10);
     } else if (req->verdict == VERDICT_LIMIT) {
         api_error(req, 409, "limit", "a broadcast has at most %d languages, with %u MiB each",
                   CAPTION_LANGUAGES_MAX, CAPTION_TRACK_BYTES_MAX >> 20);

@@ -11,6 +11,7 @@
 #include "nodes/api/grants/grant.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/list.h"
+#include "nodes/runtime/conventions.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/services/admission/guard.h"
 #include "nodes/site/channel_look.h"
@@ -312,7 +313,7 @@ const struct endpoint api_channels[] = {
                   REQUIRED("owner", STRING), CHANNEL_TITLE_FIELD),
             "201 ChannelTexts", "creates a channel"),
     API_ROW("GET", "/api/admin/channels", API_STAFF, AT_ANY, UNCACHED, channels_list_for_staff,
-            TAKES(PAGE_FIELDS, OPTIONAL("name", STRING)), "AdminChannelList",
+            TAKES(PAGE_FIELDS, OPTIONAL("name", STRING, ANY_CASE)), "AdminChannelList",
             "all channels, with their `state`"),
     {0},
 };

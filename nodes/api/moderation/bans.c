@@ -1,8 +1,10 @@
 /* Bans in a channel's chat, for moderators who are not in the room. The chat's fold applies
  * them. */
 #include <string.h>
+#include <sys/param.h>
 
 #include "nodes/api/request.h"
+#include "nodes/runtime/conventions.h"
 #include "nodes/runtime/json/build.h"
 #include "proto/chat.pb-c.h"
 #include "views/chat/chat.h"
@@ -21,9 +23,10 @@ static void get_bans(struct api_request *req)
 {
     char next[NAME_LEN_MAX + 1] = "";
     const char *after = api_query(req, "after");
+    const uint64_t limit = api_query_number(req, "limit", PAGE);
     json_t *list = json_array();
     int rc = chat_bans_after(req->views, req->name, api_now_ms(req), after != NULL ? after : "",
-                             PAGE, list_ban, list, next);
+                             (unsigned)MIN(limit, PAGE), list_ban, list, next);
     api_reply_query(req, rc, "bans", JSON_OBJECT(JSON_TAKE("bans", list), JSON_TEXT("next", next)));
 }
 
@@ -89,7 +92,8 @@ static void delete_ban(struct api_request *req)
 
 const struct endpoint api_bans[] = {
     API_ROW("GET", "/api/channels/NAME/bans", API_MODERATOR, AT_HOME, UNCACHED, get_bans,
-            TAKES(AFTER_FIELD), "BanList", "banned users, by name", .scopes = "moderate"),
+            TAKES(PAGE_LIMIT_FIELD, AFTER_FIELD), "BanList", "banned users, by name",
+            .scopes = "moderate"),
     API_ROW("PUT", "/api/channels/NAME/bans/ID", API_MODERATOR, AT_HOME, NO_PURGE, put_ban,
             TAKES(OPTIONAL("seconds", INTEGER, .max = SECONDS_MAX),
                   OPTIONAL("reason", STRING, .max = CHAT_REASON_MAX)),

@@ -136,11 +136,13 @@ static void post_reports(struct api_request *req)
     }
     check_video(req, &r);
     report_id(&r, r.id);
-    int rc = is_of_visitor(req) ? 0 : report_allowed(req->api, &r);
+    int64_t wait_ms = 0;
+    int rc = is_of_visitor(req) ? 0 : report_allowed(req->api, &r, &wait_ms);
     if (rc == WEIR_EEXISTS) {
         api_error(req, 409, "exists", "you have reported this already");
     } else if (rc == WEIR_EBUSY) {
-        api_error(req, 429, "rate_limited", "at most %d reports an hour", REPORTS_PER_HOUR);
+        api_error_for(req, wait_ms, 429, "rate_limited", "at most %d reports an hour",
+                      REPORTS_PER_HOUR);
     } else if (api_check(req, rc, "report")) {
         api_prepare(req, 201, JSON_OBJECT(JSON_TEXT("id", r.id)));
         store_report(req, &r, is_of_visitor(req));

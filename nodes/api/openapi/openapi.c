@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "nodes/api/openapi/descriptions.h"
+#include "nodes/api/openapi/ignored_fields.h"
 #include "nodes/api/openapi/shape.h"
 #include "nodes/api/request.h"
 #include "nodes/api/slices.h"
@@ -262,6 +263,7 @@ bool openapi_print(const struct role *const *roles)
                                            : row_at(roles, d.n_done - 1)->returns);
     }
     bool is_printed = !d.failed && descriptions_add(d.root, api_glossary, NULL) &&
+                      openapi_describe_ignored_fields(d.root) &&
                       json_dumpf(d.root, stdout, JSON_INDENT(2)) == 0;
     json_decref(d.root);
     return is_printed;
@@ -277,7 +279,8 @@ static void get_openapi(struct api_request *req)
     while (!req->answered && description_extend(&d)) {
         api_yield(req);
     }
-    d.failed = d.failed || req->answered || !descriptions_add(d.root, api_glossary, req);
+    d.failed = d.failed || req->answered || !descriptions_add(d.root, api_glossary, req) ||
+               !openapi_describe_ignored_fields(d.root);
     if (!req->answered) {
         api_reply_large(req, d.failed ? NULL : json_incref(d.root), "");
     }

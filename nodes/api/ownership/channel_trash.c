@@ -7,6 +7,7 @@
 #include "nodes/api/list.h"
 #include "nodes/api/ownership/owned.h"
 #include "nodes/api/staff/staff.h"
+#include "nodes/runtime/conventions.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/site/site_limits.h"
 
@@ -111,7 +112,8 @@ static void delete_channel(struct api_request *req)
     if (keep_ms == 0 || accounts_channel_state(req->views, &ch) == ACCOUNT_CLOSED) {
         erase_now(req);
     } else if (!has_trash(req)) {
-        api_error(req, 503, "unavailable", "the trash works once all nodes run this version");
+        api_error_for(req, RETRY_AFTER_OPERATOR_MS, 503, "unavailable",
+                      "the trash works once all nodes run this version");
     } else {
         put_into_trash(req, keep_ms);
     }

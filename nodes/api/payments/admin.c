@@ -4,6 +4,7 @@
 #include "nodes/api/homes.h"
 #include "nodes/api/payments/purchase.h"
 #include "nodes/api/staff/staff.h"
+#include "nodes/runtime/conventions.h"
 #include "nodes/runtime/json/build.h"
 #include "views/ledger/newest.h"
 #include "views/text.h"
@@ -203,8 +204,8 @@ static void post_refund(struct api_request *req)
 const struct endpoint api_payments_admin[] = {
     API_ROW(
         "GET", "/api/admin/payments", API_OPERATOR, AT_CHOSEN, UNCACHED, get_payments,
-        TAKES(OPTIONAL("user", STRING), OPTIONAL("channel", STRING), LIMIT_FIELD(LISTED_MAX),
-              AFTER_FIELD, PARTIAL_FIELD),
+        TAKES(OPTIONAL("user", STRING), OPTIONAL("channel", STRING), PAGE_LIMIT_FIELD, AFTER_FIELD,
+              PARTIAL_FIELD),
         "PurchaseList",
         "payments and grants with their refunds, newest first: 100, or pages; `user` is the payer"),
     API_ROW("POST", "/api/admin/channels/NAME/refunds", API_OPERATOR, AT_HOME, NO_PURGE,

@@ -2,11 +2,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "net/json/text.h"
 #include "nodes/api/homes.h"
 #include "nodes/api/list.h"
 #include "nodes/api/payments/payments.h"
+#include "nodes/runtime/conventions.h"
 #include "nodes/runtime/json/build.h"
 #include "proto/ledger.pb-c.h"
 #include "views/accounts/accounts.h"
@@ -151,7 +153,7 @@ static const struct field grant_fields[] = {
     REQUIRED("key", STRING, .min = 1, .max = LEDGER_KEY_MAX),
     OPTIONAL("tier", INTEGER, .min = 1, .max = LEDGER_TIER_MAX),
     OPTIONAL("months", INTEGER, .min = 1, .max = LEDGER_MONTHS_MAX),
-    OPTIONAL("by", STRING),
+    OPTIONAL("by", STRING, ANY_CASE),
     OPTIONAL("gift", FLAG),
     {0}};
 
@@ -165,7 +167,7 @@ static const struct field refund_fields[] = {
 
 static const struct field entries_fields[] = {OPTIONAL("partition", INTEGER),
                                               OPTIONAL("from", INTEGER, .max = INT64_MAX),
-                                              OPTIONAL("limit", INTEGER, .max = ENTRIES_MAX),
+                                              OPTIONAL("limit", INTEGER, .max = PAGE_LIMIT_MAX),
                                               {0}};
 
 const struct api_home_step home_grant = {.name = "grant",
@@ -589,7 +591,8 @@ static void get_entries(struct api_request *req)
         list->end = entries_end;
         list->partition = partition;
         list->from = (int64_t)api_query_number(req, "from", 0);
-        list->limit = api_query_number(req, "limit", ENTRIES_MAX);
+        const uint64_t limit = api_query_number(req, "limit", ENTRIES_MAX);
+        list->limit = MIN(limit, ENTRIES_MAX);
         api_list_send(list);
     }
 }

@@ -3,6 +3,7 @@
 #include "nodes/api/limits.h"
 #include "nodes/api/payments/payments.h"
 #include "nodes/api/payments/purchase.h"
+#include "nodes/runtime/conventions.h"
 #include "nodes/runtime/json/build.h"
 
 #define LISTED_MAX 200 /* in one answer */
@@ -75,7 +76,7 @@ static void get_paid(struct api_request *req)
 
 const struct endpoint api_paid[] = {
     API_ROW("GET", "/api/me/payments", API_USER, AT_ANY, UNCACHED, get_paid,
-            TAKES(LIMIT_FIELD(LISTED_MAX), AFTER_FIELD, PARTIAL_FIELD), "OwnPaymentList",
+            TAKES(PAGE_LIMIT_FIELD, AFTER_FIELD, PARTIAL_FIELD), "OwnPaymentList",
             "the user's tips and gifts, newest first: 200, or pages"),
     {0},
 };

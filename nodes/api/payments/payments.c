@@ -11,6 +11,7 @@
 
 #include "base/text/affix.h"
 #include "config/redact.h"
+#include "nodes/runtime/conventions.h"
 #include "nodes/runtime/json/build.h"
 #include "views/accounts/restored.h"
 
@@ -150,8 +151,8 @@ bool payments_require_no_hold(struct api_request *req)
     Weir__RestoreState state;
     if (api_check(req, accounts_restore_state(req->views, &state), "payments") &&
         state.stage == RESTORE_HELD) {
-        api_error(req, 503, "restore_held",
-                  "This site was restored from a backup, and takes no payments yet.");
+        api_error_for(req, RETRY_AFTER_OPERATOR_MS, 503, "restore_held",
+                      "This site was restored from a backup, and takes no payments yet.");
     }
     return !req->answered;
 }

@@ -13,6 +13,7 @@
 #include "base/logging.h"
 #include "base/text/strbuf.h"
 #include "nodes/api/site.h"
+#include "nodes/runtime/conventions.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/site/audience/paywall.h"
 
@@ -121,7 +122,8 @@ bool stripe_check_answer(struct api_request *req, const struct api_fetched *fetc
     if (status < 400 || status == 429 || status >= 500) {
         api_error(req, 503, "provider", "the payment provider does not answer");
     } else if (status == 401 || status == 403) { /* its message shows a part of the key */
-        api_error(req, 503, "provider", "the payment provider refuses this site's key");
+        api_error_for(req, RETRY_AFTER_OPERATOR_MS, 503, "provider",
+                      "the payment provider refuses this site's key");
     } else if (status == 402) {
         api_error(req, 402, "declined", "The payment failed, so nothing has changed. %s", reason);
     } else if (is_about_amount(fetched)) {

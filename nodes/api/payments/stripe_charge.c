@@ -6,6 +6,7 @@
 
 #include "nodes/api/payments/purchase.h"
 #include "nodes/api/payments/stripe_events.h"
+#include "nodes/runtime/conventions.h"
 
 #define ROUNDS_MAX   24
 #define SHOWN_BYTES  48 /* of the charge's id in a key */
@@ -163,7 +164,8 @@ static bool get_disputes(struct api_request *req, struct reconciliation *r)
         return false;
     }
     if (fetched.status == 403) { /* stripe_check_answer still logs it */
-        api_error(req, 503, "provider", "let the restricted key in payments.key read disputes");
+        api_error_for(req, RETRY_AFTER_OPERATOR_MS, 503, "provider",
+                      "let the restricted key in payments.key read disputes");
     }
     if (!stripe_check_answer(req, &fetched)) {
         return false;

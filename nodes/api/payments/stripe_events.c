@@ -20,6 +20,7 @@
 #include "nodes/api/payments/stopper.h"
 #include "nodes/api/payments/stripe_page.h"
 #include "nodes/api/payments/stripe_unbooked.h"
+#include "nodes/runtime/conventions.h"
 #include "nodes/runtime/json/build.h"
 #include "views/text.h"
 
@@ -605,7 +606,8 @@ struct stripe_event *stripe_book_event(struct api_request *req, const struct api
 static void book_trusted_event(struct api_request *req)
 {
     if (!stripe_is_provider(req->api)) {
-        api_error(req, 503, "provider", "payments.provider is not stripe on a home of the channel");
+        api_error_for(req, RETRY_AFTER_OPERATOR_MS, 503, "provider",
+                      "payments.provider is not stripe on a home of the channel");
         return;
     }
     /* An event that this copy acknowledges would not be repeated to the original. */

@@ -1,11 +1,13 @@
 /* The user's channels, as a list in pages and for the home screen. */
 #include <string.h>
+#include <sys/param.h>
 
 #include "nodes/api/follows/follows.h"
 #include "nodes/api/personal/choice.h"
 #include "nodes/api/personal/upcoming.h"
 #include "nodes/api/slices.h"
 #include "nodes/runtime/channel_owner.h"
+#include "nodes/runtime/conventions.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/site/audience/right.h"
 #include "nodes/site/channel_look.h"
@@ -64,7 +66,7 @@ static void get_channels(struct api_request *req)
     }
     const char *after = api_query_text(req, "after");
     const char *tie = api_query_text(req, "tie");
-    size_t limit = api_query_number(req, "limit", PAGE_MAX);
+    const size_t wanted = api_query_number(req, "limit", PAGE_MAX), limit = MIN(wanted, PAGE_MAX);
     bool wants_unlisted = api_query_number(req, "unlisted", 0) == 1;
     json_t *list = json_array();
     const char *last = NULL;
@@ -159,7 +161,7 @@ static void get_home(struct api_request *req)
 
 const struct endpoint api_own_channels[] = {
     API_ROW("GET", "/api/me/channels", API_USER, AT_ANY, UNCACHED, get_channels,
-            TAKES(LIMIT_FIELD(PAGE_MAX), AFTER_FIELD, OPTIONAL("unlisted", INTEGER, .max = 1),
+            TAKES(PAGE_LIMIT_FIELD, AFTER_FIELD, OPTIONAL("unlisted", INTEGER, .max = 1),
                   OPTIONAL("tie", STRING, ONE_OF("accepted", "unanswered"))),
             "PersonalChannels",
             "the channels that the user follows or belongs to; with `unlisted=1`, all that admit "

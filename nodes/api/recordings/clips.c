@@ -19,6 +19,8 @@
 #define WAITING_MAX (API_WAITING_MAX / 2)
 
 /* Below rules level 8, two refusals have the verdicts ORDER and PAUSED. */
+#define DAY_MS 86400000 /* the fold counts clips by the day in UTC */
+
 static void reply_created(struct api_request *req, uint64_t id)
 {
     struct clip clip;
@@ -32,8 +34,8 @@ static void reply_created(struct api_request *req, uint64_t id)
     } else if (req->verdict == VERDICT_LIMIT) {
         api_error(req, 409, "quota", "the clips of %s have reached its quota", req->name);
     } else if (req->verdict == VERDICT_RATE) {
-        api_error(req, 429, "clips_per_day", "you can make %d clips of a channel a day",
-                  CLIPS_PER_DAY);
+        api_error_for(req, DAY_MS - api_now_ms(req) % DAY_MS, 429, "clips_per_day",
+                      "you can make %d clips of a channel a day", CLIPS_PER_DAY);
     } else {
         (void)api_check(req, WEIR_ENOTFOUND, "broadcast");
     }

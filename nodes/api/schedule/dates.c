@@ -1,5 +1,8 @@
 /* The dates of an event, with those that are cancelled. */
+#include <sys/param.h>
+
 #include "nodes/api/schedule/schedule.h"
+#include "nodes/runtime/conventions.h"
 #include "nodes/runtime/json/build.h"
 
 #define DATES_MAX     100
@@ -73,7 +76,8 @@ static void get_dates(struct api_request *req)
     uint32_t day = present_day(&e, zone, api_now_ms(req));
     read_day(req, "from", &day);
     read_day(req, "after", &day);
-    const uint64_t limit = api_query_number(req, "limit", DATES_DEFAULT);
+    const uint64_t wanted = api_query_number(req, "limit", DATES_DEFAULT);
+    const uint64_t limit = MIN(wanted, DATES_MAX);
     json_t *dates = json_array();
     bool has_more = event_date_from(&e, zone, day, &date);
     for (uint64_t i = 0; has_more && i < limit; i++) {
@@ -89,7 +93,7 @@ static void get_dates(struct api_request *req)
 
 const struct endpoint api_event_dates[] = {
     API_ROW("GET", "/api/channels/NAME/schedule/ID/dates", API_ANYONE, AT_HOME, UNCACHED, get_dates,
-            TAKES(OPTIONAL("from", STRING), LIMIT_FIELD(DATES_MAX), AFTER_FIELD), "EventDateList",
+            TAKES(OPTIONAL("from", STRING), PAGE_LIMIT_FIELD, AFTER_FIELD), "EventDateList",
             "an event's dates, also cancelled ones, from now or from the day `from`"),
     {0},
 };

@@ -7,6 +7,7 @@
 #include "nodes/api/limits.h"
 #include "nodes/api/schedule/audience.h"
 #include "nodes/api/schedule/schedule.h"
+#include "nodes/runtime/conventions.h"
 #include "nodes/runtime/json/build.h"
 #include "proto/messages.h"
 #include "views/text.h"
@@ -32,8 +33,8 @@ const struct zone *schedule_zone_of(struct api_request *req, const struct schedu
 {
     const struct zone *zone = zones_find(req->api->zones, event->zone);
     if (zone == NULL) {
-        api_error(req, 503, "unavailable", "this node lacks the time zone %s; install tzdata",
-                  event->zone);
+        api_error_for(req, RETRY_AFTER_OPERATOR_MS, 503, "unavailable",
+                      "this node lacks the time zone %s; install tzdata", event->zone);
     }
     return zone;
 }

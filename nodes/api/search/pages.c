@@ -10,11 +10,13 @@
  * With `spread`, a first page reads on to share its places between accounts. Its `next` leads to
  * the first row that it has left out, so later pages may repeat some of its rows. */
 #include <string.h>
+#include <sys/param.h>
 
 #include "nodes/api/follows/follows.h"
 #include "nodes/api/search/search.h"
 #include "nodes/api/search/visibility.h"
 #include "nodes/runtime/channel_owner.h"
+#include "nodes/runtime/conventions.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/site/audience/right.h"
 #include "nodes/site/fair_list.h"
@@ -373,7 +375,8 @@ static bool depends_on_ties(const struct api_request *req, const struct page *pa
 
 static void serve_page(struct api_request *req, struct page *page)
 {
-    page->limit = (unsigned)api_query_number(req, "limit", LIMIT_DEFAULT);
+    const uint64_t limit = api_query_number(req, "limit", LIMIT_DEFAULT);
+    page->limit = (unsigned)MIN(limit, SEARCH_RESULTS_MAX);
     read_cursor(req, &page->query);
     if (req->answered || search_hand_over(req)) {
         return;
@@ -416,7 +419,7 @@ static void get_newest(struct api_request *req)
 }
 
 #define QUERY_FIELD REQUIRED("q", STRING, .max = SEARCH_QUERY_MAX)
-#define PAGE_FIELDS LIMIT_FIELD(SEARCH_RESULTS_MAX), AFTER_FIELD, SPREAD_FIELD
+#define PAGE_FIELDS PAGE_LIMIT_FIELD, AFTER_FIELD, SPREAD_FIELD
 
 const struct endpoint api_search[] = {
     API_ROW("GET", "/api/search", API_ANYONE, AT_CHOSEN, UNCACHED, get_search,

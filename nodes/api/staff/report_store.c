@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include <sodium.h>
+#include <sys/param.h>
 
 #include "base/text/strbuf.h"
 #include "nodes/api/owned_list.h"
@@ -106,24 +107,31 @@ bool report_put_anonymous(struct api_request *req, const struct report *report)
 
 struct count {
     const char *id;
-    int64_t since_ms;
+    int64_t since_ms, oldest_ms;
     unsigned n;
 };
 
 static int count_one(void *data, const Weir__PrivateRecord *record)
 {
     struct count *c = data;
-    c->n += record->report->created_ms > c->since_ms;
+    const int64_t created_ms = record->report->created_ms;
+    if (created_ms > c->since_ms) {
+        c->n++;
+        c->oldest_ms = MIN(c->oldest_ms, created_ms);
+    }
     return strcmp(record->name + REPORT_ID_SIZE, c->id) == 0 ? WEIR_EEXISTS : 0;
 }
 
-int report_allowed(struct api *api, const struct report *report)
+int report_allowed(struct api *api, const struct report *report, int64_t *ret_wait_ms)
 {
     char reporter[REPORT_ID_SIZE];
-    struct count c = {.id = report->id, .since_ms = report->created_ms - HOUR_MS};
+    struct count c = {.id = report->id,
+                      .since_ms = report->created_ms - HOUR_MS,
+                      .oldest_ms = report->created_ms};
     reporter_of(api, report->by, reporter);
     int rc = private_each_of(api->node->views, WEIR__PRIVATE_RECORD__BODY_REPORT, reporter,
                              count_one, &c);
+    *ret_wait_ms = c.oldest_ms - c.since_ms;
     return rc == 0 && c.n >= REPORTS_PER_HOUR ? WEIR_EBUSY : rc;
 }
 

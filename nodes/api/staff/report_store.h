@@ -27,9 +27,10 @@ bool report_read(const struct api *api, const Weir__PrivateRecord *record,
 bool report_put(struct api_request *req, const struct report *report);
 /* The same without an account. Nothing tells who it was, so each one counts. */
 bool report_put_anonymous(struct api_request *req, const struct report *report);
-/* WEIR_EEXISTS: this person has reported it; WEIR_EBUSY: and too much in the last hour. */
+/* WEIR_EEXISTS: this person has reported it; WEIR_EBUSY: and too much in the last hour, which ends
+ * after *ret_wait_ms. */
 #define REPORTS_PER_HOUR 20
-int report_allowed(struct api *api, const struct report *report);
+int report_allowed(struct api *api, const struct report *report, int64_t *ret_wait_ms);
 
 /* Erases what everybody reported under the id req->id; 404 if that is nothing. */
 bool reports_handled(struct api_request *req);

@@ -14,6 +14,7 @@
 #include "nodes/api/webhooks/owner.h"
 #include "nodes/api/webhooks/sender.h"
 #include "nodes/api/webhooks/webhooks.h"
+#include "nodes/runtime/conventions.h"
 #include "nodes/runtime/json/build.h"
 #include "views/accounts/restored.h"
 
@@ -250,7 +251,8 @@ static bool require_rules(struct api_request *req)
     if (api_require_rules(req, VIEW_PRIVATE, "", VIEW_RULES_10) &&
         (!views_support_all(req->views, VIEW_ACCOUNTS, VIEW_RULES_10) ||
          !views_support_all(req->views, VIEW_LIFECYCLE, VIEW_RULES_10))) {
-        api_error(req, 503, "unavailable", "this works once all nodes run this version");
+        api_error_for(req, RETRY_AFTER_OPERATOR_MS, 503, "unavailable",
+                      "this works once all nodes run this version");
     }
     return !req->answered;
 }
@@ -377,8 +379,10 @@ static bool attempt(struct api_request *req, struct manual *m)
         return false;
     }
     const struct webhook_receiver receiver = webhook_receiver_of(req->api, &m->hook);
-    if (webhook_pause_ms(req->api, &receiver) > 0) {
-        api_error(req, 503, "busy", "the receiver has asked this site to wait; try again later");
+    const int64_t pause_ms = (int64_t)webhook_pause_ms(req->api, &receiver);
+    if (pause_ms > 0) {
+        api_error_for(req, pause_ms, 503, "busy",
+                      "the receiver has asked this site to wait; try again later");
         return false;
     }
     m->delivery.m.state = WEBHOOK_FAILED; /* unless it succeeds: no task tries it again */

@@ -4,6 +4,7 @@
 
 #include "nodes/edge/library/visitor.h"
 #include "nodes/edge/listings/json.h"
+#include "nodes/runtime/conventions.h"
 #include "views/recording/collections.h"
 
 struct collection_walk {
@@ -169,7 +170,7 @@ static void serve_places(const struct endpoint_call *call)
 
 const struct endpoint collection_endpoints[] = {
     PUBLIC_GET("/api/channels/NAME/collections", AT_HOME, CACHED_PAGE, serve_all,
-               TAKES(LIMIT_FIELD(EDGE_LIST_MAX), AFTER_FIELD, VISITOR_FIELDS), "CollectionList",
+               TAKES(PAGE_LIMIT_FIELD, AFTER_FIELD, VISITOR_FIELDS), "CollectionList",
                "collections of a channel", .cache_by = "after limit shared",
                .takes_video_link = true),
     PUBLIC_GET("/api/channels/NAME/collections/ID", AT_HOME, CACHED_PAGE, serve_one,

@@ -7,6 +7,7 @@
 #include "nodes/edge/library/ranking.h"
 #include "nodes/edge/library/visitor.h"
 #include "nodes/edge/listings/json.h"
+#include "nodes/runtime/conventions.h"
 #include "nodes/site/audience/right.h"
 #include "views/recording/collections.h"
 
@@ -21,7 +22,7 @@ static const char *const states[ANY_STATE] = {"draft", "published", "public", "u
 static const char *const kinds[ANY_KIND] = {"upload", "stream"};
 
 const struct field library_list_fields[] = {
-    LIMIT_FIELD(RANKING_PAGE_MAX),
+    PAGE_LIMIT_FIELD,
     AFTER_FIELD,
     OPTIONAL("personal", STRING),
     SHARED_FIELD,
@@ -233,7 +234,7 @@ void library_list_serve(const struct endpoint_call *call)
     if (!visitor_open(call, &s.visitor)) {
         return;
     }
-    const size_t limit = endpoint_number(call, "limit", RANKING_PAGE_MAX);
+    const size_t limit = endpoint_limit(call, RANKING_PAGE_MAX);
     if (!ranking_init(&s.ranking, limit, http_query(call->ex, "after"))) {
         edge_error(call->ex, 400, "after: `next` of the page before was expected\n");
         return;

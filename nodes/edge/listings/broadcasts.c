@@ -6,6 +6,7 @@
 #include "nodes/edge/library/list.h"
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/listings/reader.h"
+#include "nodes/runtime/conventions.h"
 #include "nodes/services/video/broadcast_json.h"
 #include "nodes/services/viewers/unconfirmed.h"
 #include "nodes/site/audience/right.h"
@@ -52,7 +53,9 @@ bool edge_api_page(const struct endpoint_call *call, uint64_t *max, int64_t *ret
         edge_error(call->ex, 400, "after: `next` of the page before was expected\n");
         return false;
     }
-    *max = endpoint_number(call, "limit", *max);
+    if (http_query(call->ex, "limit") != NULL) {
+        *max = endpoint_limit(call, EDGE_LIST_MAX);
+    }
     *ret_before = (int64_t)before;
     return true;
 }

@@ -7,6 +7,7 @@
 #include "net/json/grow.h"
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/listings/reader.h"
+#include "nodes/runtime/conventions.h"
 #include "nodes/services/video/broadcast_json.h"
 #include "nodes/site/audience/paywall.h"
 #include "nodes/site/schedule/event.h"
@@ -91,7 +92,7 @@ static bool read_query(const struct endpoint_call *call, struct video_page *p)
         edge_error(call->ex, 400, "date: expected a date like 2030-03-01\n");
         return false;
     }
-    p->limit = endpoint_number(call, "limit", EDGE_LIST_MAX);
+    p->limit = endpoint_limit(call, EDGE_LIST_MAX);
     p->place = (struct event_place){p->day != 0 ? p->day : UINT32_MAX, INT64_MAX};
     if (after != NULL && !parse_cursor(after, &p->place)) {
         edge_error(call->ex, 400, "after: `next` of the page before was expected\n");
@@ -123,7 +124,7 @@ static void get_videos(const struct endpoint_call *call)
 
 const struct endpoint edge_event_endpoints[] = {
     PUBLIC_GET("/api/channels/NAME/schedule/ID/videos", AT_HOME, CACHED_PAGE, get_videos,
-               TAKES(OPTIONAL("date", STRING), LIMIT_FIELD(EDGE_LIST_MAX), AFTER_FIELD,
+               TAKES(OPTIONAL("date", STRING), PAGE_LIMIT_FIELD, AFTER_FIELD,
                      OPTIONAL("personal", STRING)),
                "EventVideoList", "the broadcasts of an event, or of one `date`, newest first",
                .cache_by = "after date limit"),

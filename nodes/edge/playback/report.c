@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "base/text/strbuf.h"
+#include "nodes/runtime/conventions.h"
 
 static const char *const mode_names[] = {
     [PLAYBACK_INSTANT] = "instant", [PLAYBACK_HLS] = "hls", [PLAYBACK_RECORDING] = "recording"};
@@ -127,6 +128,7 @@ int playback_report_parse(const void *json, size_t len, struct playback_report *
                          PLAYBACK_REPORT_BYTES_MAX);
     }
     json_t *object = json_loadb(json, len, 0, NULL);
+    names_lower_body(playback_fields, object);
     int rc = playback_report_read(object, 1, ret_report, err);
     json_decref(object);
     return rc;

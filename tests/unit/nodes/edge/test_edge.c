@@ -445,7 +445,8 @@ static void api__broadcasts_have_pages(void **state)
         (void)snprintf(path, sizeof(path), "/api/channels/demo/broadcasts?limit=2&after=%lld",
                        page == 2 ? 0 : strtoll(next + 8, NULL, 10));
     }
-    static const char *const odd[] = {"limit=0", "limit=101", "limit=x", "after=-1",
+    get("/api/channels/demo/broadcasts?limit=1000", 200);
+    static const char *const odd[] = {"limit=0", "limit=1001", "limit=x", "after=-1",
                                       "after=%C3%A9"};
     for (unsigned i = 0; i < 5; i++) {
         (void)snprintf(path, sizeof(path), "/api/channels/demo/broadcasts?%s", odd[i]);

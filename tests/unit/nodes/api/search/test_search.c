@@ -343,7 +343,7 @@ static void odd_parameters__are_400(void **state)
     static const char *const odd[] = {"",
                                       "limit=5",
                                       "q=a&limit=0",
-                                      "q=a&limit=51",
+                                      "q=a&limit=1001",
                                       "q=a&limit=",
                                       "q=a&limit=x",
                                       "q=a&limit=-1",
