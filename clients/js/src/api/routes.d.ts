@@ -114,8 +114,9 @@ export interface Routes {
     reason?: string }, A.User];
   'POST /api/admin/users/*/password': [{ password: string; end_tokens?: boolean }, object];
   'POST /api/admin/users/*/reset': [Empty, A.ResetLink];
-  'POST /api/admin/users/*/tokens': [{ name?: string; scopes?: Array<'chat' | 'channel' |
-    'captions' | 'account' | 'admin'>; days?: number }, A.NewToken];
+  'POST /api/admin/users/*/tokens': [{ name?: string; scopes?: Array<'chat' | 'read' |
+    'moderate' | 'title' | 'videos' | 'captions' | 'channel' | 'account' | 'admin'>;
+    days?: number }, A.NewToken];
   'POST /api/admin/webhooks': [{ url: string; format?: 'json' | 'discord' | 'slack';
     events?: Array<string>; unlisted?: boolean }, A.NewWebhook];
   'POST /api/admin/webhooks/*/enable': [Empty, A.Webhook];
@@ -186,8 +187,8 @@ export interface Routes {
   'POST /api/me/push': [{ endpoint: string; p256dh: string; auth: string; name?: string },
     A.Device];
   'POST /api/me/subscriptions/*/payment': [Empty, A.Redirect];
-  'POST /api/me/tokens': [{ name?: string; scopes?: Array<'chat' | 'channel' | 'captions' |
-    'account' | 'admin'>; days?: number }, A.NewToken];
+  'POST /api/me/tokens': [{ name?: string; scopes?: Array<'chat' | 'read' | 'moderate' | 'title' |
+    'videos' | 'captions' | 'channel' | 'account' | 'admin'>; days?: number }, A.NewToken];
   'POST /api/oidc/logout': [Blob, object];
   'POST /api/payments/stripe': [Blob, object];
   'POST /api/playback': [{ channel: string; mode: 'instant' | 'hls' | 'recording';
