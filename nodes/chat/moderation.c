@@ -4,6 +4,7 @@
 #include "nodes/chat/command.h"
 #include "nodes/chat/earlier.h"
 #include "nodes/chat/other_room.h"
+#include "nodes/runtime/json/duration.h"
 #include "nodes/site/gate/filter.h"
 #include "nodes/site/gate/text.h"
 
@@ -35,6 +36,20 @@ static bool check_account(struct conn *c, struct request *r, const char *name)
            request_read(c, r, accounts_user(c->chat->views, name, &user));
 }
 
+/* False: the ban would be permanent, against what the client may have meant. It got an error. */
+static bool check_duration(struct conn *c, const struct request *r)
+{
+    static const char *const known[] = {"type", "nonce", "room", "user", "reason", NULL};
+    const char *name = r->draft.ban.seconds == 0 ? duration_find(r->json, known) : NULL;
+    if (name != NULL) {
+        conn_error(c, "bad_request", r->nonce,
+                   "%s: this field would be ignored; give a timeout in `seconds`, or remove the "
+                   "field for a permanent ban",
+                   name);
+    }
+    return name == NULL;
+}
+
 static void do_ban(struct conn *c, struct request *r)
 {
     const Weir__ChatBan *m = &r->draft.ban;
@@ -43,7 +58,8 @@ static void do_ban(struct conn *c, struct request *r)
         request_wrong(c, r);
     } else if (strcmp(m->user, r->channel.owner) == 0) {
         conn_error(c, "forbidden", r->nonce, "the owner cannot be banned");
-    } else if (check_account(c, r, m->user) && request_outranks(c, r, m->user) &&
+    } else if (check_duration(c, r) && check_account(c, r, m->user) &&
+               request_outranks(c, r, m->user) &&
                !refuse_shorter_ban(c, r->room, m->user, m->seconds, r->nonce)) {
         request_submit(c, r);
     }

@@ -3,7 +3,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "nodes/api/request.h"
+#include "nodes/api/moderation/permanent.h"
 #include "nodes/runtime/conventions.h"
 #include "nodes/runtime/json/build.h"
 #include "proto/chat.pb-c.h"
@@ -73,6 +73,10 @@ static void put_ban(struct api_request *req)
         api_error(req, 400, "malformed", "the path must end with the name of a user");
     }
     check_rank(req, user);
+    if (m.seconds == 0) {
+        (void)api_confirm_permanent(req, "give a timeout as `seconds` in the body, or remove it "
+                                         "for a permanent ban");
+    }
     if (submit(req, &m.base)) {
         api_reply(req, 200, JSON_OBJECT(JSON_TEXT("user", user), JSON_INT("seconds", m.seconds)));
     }

@@ -1,6 +1,7 @@
 /* The staff suspends and restores users and channels. */
 #include <string.h>
 
+#include "nodes/api/moderation/permanent.h"
 #include "nodes/api/ownership/owned.h"
 #include "nodes/api/staff/staff.h"
 #include "nodes/runtime/json/build.h"
@@ -19,6 +20,13 @@ static void check_rank(struct api_request *req, const char *user)
     } else if (role != ACCOUNT_NONE && req->who.role != ACCOUNT_OPERATOR) {
         api_error(req, 403, "forbidden", "%s has the role '%s'; ask an operator", user,
                   account_role_name(role));
+    }
+}
+
+static void check_duration(struct api_request *req)
+{
+    if (suspends(req)) {
+        (void)api_confirm_permanent(req, "a suspension lasts until the staff ends it");
     }
 }
 
@@ -46,6 +54,7 @@ static void set_user(struct api_request *req)
 {
     (void)api_find_user(req, req->name);
     check_rank(req, req->name);
+    check_duration(req);
     (void)api_require_rules(req, VIEW_ACCOUNTS, req->name, VIEW_RULES_8);
     staff_start_record(req, suspends(req) ? "suspend_user" : "restore_user", req->name, "", "");
     submit_suspension(req, false);
@@ -65,6 +74,7 @@ static void set_channel(struct api_request *req)
     if (req->who.role != ACCOUNT_OPERATOR) {
         check_rank(req, ch.owner);
     }
+    check_duration(req);
     (void)api_require_rules(req, VIEW_ACCOUNTS, req->name, VIEW_RULES_8);
     staff_start_record(req, suspends(req) ? "suspend_channel" : "restore_channel", "", req->name,
                        "");

@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "nodes/chat/irc/line.h"
+#include "nodes/runtime/json/duration.h"
 #include "nodes/site/gate/words.h"
 
 #define ACTION           "\001ACTION "
@@ -17,7 +18,8 @@ static const struct slash commands[] = {
     {"me", "{\"type\":\"send\",\"style\":\"action\"}", "t", NULL, "msg_rejected", "TEXT"},
     {"announce", "{\"type\":\"send\",\"style\":\"announcement\"}", "t", NULL, "msg_rejected",
      "TEXT"},
-    {"ban", "{\"type\":\"ban\"}", "ur", "ban_success", "usage_ban", "USER [REASON]"},
+    {"ban", "{\"type\":\"ban\"}", "ur", "ban_success", "usage_ban",
+     "USER [REASON]. A ban has no end; give a duration to /timeout."},
     {"timeout", "{\"type\":\"ban\",\"seconds\":600}", "udr", "timeout_success", "usage_timeout",
      "USER [10m] [REASON]"},
     {"unban", "{\"type\":\"unban\"}", "u", "unban_success", "bad_unban_no_ban", "USER"},
@@ -132,8 +134,11 @@ static bool take(json_t *request, const struct slash *command, char letter, cons
         return set_number(request, "offset", irc_offset_of(room, irc_word(text)));
     case 'k':
         return set_text(request, "color", color_of(irc_word(text)));
+    case 'r': /* "/ban USER 60" would be permanent */
+        return (json_object_get(request, "seconds") != NULL || !duration_begins(rest)) &&
+               set_text(request, "reason", rest);
     default:
-        return set_text(request, letter == 'r' ? "reason" : "text", rest);
+        return set_text(request, "text", rest);
     }
 }
 
