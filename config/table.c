@@ -255,7 +255,7 @@ const struct option_spec option_table[] = {
     {"backup.interval_ms", OPTION_U32, AT(backup_interval_ms), 100, 3600000, "10000",
      "Time between two passes of `weir backup run`, ms."},
     {"chat.rate_ms", OPTION_U32, AT(chat_rate_ms), 0, 3600000, "1000",
-     "Minimum time between two messages of a user, ms."},
+     "Minimum time between two messages of a viewer in a room, ms."},
     {"chat.sample_per_s", OPTION_U32, AT(chat_sample_per_s), 1, 100000, "20",
      "Messages per second that viewers of a busy room get. Moderators and bots get all."},
     {"chat.address_s", OPTION_U32, AT(chat_address_s), 0, 604800, "21600",

@@ -33,7 +33,7 @@
 #define CHAT_COMMAND_MAX        16384      /* bytes of one client message */
 #define CHAT_OUT_MAX            (1u << 20) /* unread bytes of a connection, rings aside */
 #define CHAT_ROOMS_PER_CONN_MAX 20
-#define CHAT_SENDS_PER_CONN_MAX 16          /* not yet acknowledged */
+#define CHAT_SENDS_PER_CONN_MAX 16          /* not yet acknowledged (submit.c) */
 #define CHAT_COMMANDS_PER_S_MAX 50          /* more are refused */
 #define CHAT_ABUSE_PER_S_MAX    500         /* more end the connection */
 #define CHAT_HISTORY_MAX        100         /* events of one answer */
@@ -129,7 +129,7 @@ struct conn {
 struct rate_slot {
     uint64_t user; /* hash */
     uint64_t next_ns;
-    uint64_t room, address; /* of the last message: a hash, and as in the connection */
+    uint64_t address; /* of the last message, as in the connection */
 };
 
 /* What the home of another room has said (other_room.h). */
@@ -257,6 +257,8 @@ void conn_error(struct conn *conn, const char *code, const char *nonce, const ch
 /* The same with a waiting time; 0: without. */
 void conn_error_wait(struct conn *conn, const char *code, const char *nonce, int64_t wait_ms,
                      const char *fmt, ...) __attribute__((format(printf, 5, 6)));
+/* NULL for the nonce of a request that has none. */
+const char *given_nonce(const char *nonce);
 /* Starts an answer; `room` and `nonce` may be NULL. conn_answer completes, sends and releases
  * it. */
 struct bytes answer_begin(const char *type, const char *room, const char *nonce);

@@ -4,6 +4,8 @@
 
 #include <stdlib.h>
 
+#include "nodes/chat/admission/pace.h"
+#include "nodes/chat/admission/repeat.h"
 #include "nodes/chat/audience.h"
 #include "nodes/chat/checks.h"
 #include "nodes/chat/irc/irc.h"
@@ -98,16 +100,13 @@ static bool in_pace(struct conn *c, const struct request *r)
          (r->command->needs & NEEDS_MODERATOR) != NEEDS_MODERATOR)) {
         return true;
     }
-    uint64_t hash = chat_hash(c->chat, c->user) * 31 + chat_hash(c->chat, r->command->name);
-    uint64_t now_ns = env_now_ns(c->chat->env);
-    struct rate_slot *slot = chat_rate_slot(c->chat, hash);
-    if (slot->user == hash && now_ns < slot->next_ns) {
-        request_refuse(c, r, VERDICT_RATE, (int64_t)(slot->next_ns - now_ns) / 1000000 + 1);
-        return false;
+    bool has_room = (r->command->needs & NEEDS_ROOM) != 0;
+    const struct pace_sender sender = {c->user, has_room ? r->room : "", r->role};
+    int64_t wait_ms = pace_take_request(c->chat, &sender, r->command->name);
+    if (wait_ms > 0) {
+        request_refuse(c, r, VERDICT_RATE, wait_ms);
     }
-    *slot = (struct rate_slot){
-        .user = hash, .next_ns = now_ns + (uint64_t)c->chat->node->config->chat_rate_ms * 1000000};
-    return true;
+    return wait_ms == 0;
 }
 
 static bool make_draft(struct conn *c, struct request *r)
@@ -229,7 +228,8 @@ static void run_request(struct conn *c, const json_t *json, enum request_view vi
         return;
     }
     uint64_t began_ns = env_now_ns(c->chat->env);
-    if (admit(c, command, &r) && (command->body == 0 || make_draft(c, &r)) && in_pace(c, &r)) {
+    if (admit(c, command, &r) && !repeat_is_answered(c, &r) &&
+        (command->body == 0 || make_draft(c, &r)) && in_pace(c, &r)) {
         (command->run != NULL ? command->run : request_submit)(c, &r);
     }
     if ((command->needs & NEEDS_TIME) != 0) {
@@ -300,6 +300,7 @@ uint32_t conn_count(struct conn *c)
     if (c->window_s != (uint16_t)now_s) {
         c->window_s = (uint16_t)now_s;
         c->n_commands = 0;
+        c->n_others = 0;
     }
     if (c->n_commands < UINT16_MAX) {
         c->n_commands++;
@@ -307,18 +308,29 @@ uint32_t conn_count(struct conn *c)
     return c->n_commands;
 }
 
-/* True when the client sends more commands than allowed in a second. */
-static bool too_many(struct conn *c)
+/* For a request that was not checked yet. NULL: it has no usable one. */
+static const char *nonce_of(const json_t *json)
 {
-    if (conn_count(c) > CHAT_ABUSE_PER_S_MAX) {
-        ws_close(c->ws, 1008, "too many commands");
-        return true;
+    const char *nonce = member_text(json, "nonce");
+    return nonce != NULL && strlen(nonce) <= CHAT_NONCE_MAX ? nonce : NULL;
+}
+
+/* True when the client sends more requests than allowed in a second, and got an error. Messages
+ * count apart, so they never keep a ban out. `json` may be NULL. */
+static bool is_too_fast(struct conn *c, const json_t *json)
+{
+    const char *type = member_text(json, "type");
+    bool is_message = type != NULL && strcmp(type, "send") == 0;
+    if (!is_message && c->n_others <= CHAT_COMMANDS_PER_S_MAX) {
+        c->n_others++;
     }
-    if (c->n_commands > CHAT_COMMANDS_PER_S_MAX) {
-        conn_error(c, "too_fast", NULL, "at most %d commands a second", CHAT_COMMANDS_PER_S_MAX);
-        return true;
+    if ((is_message ? c->n_commands - c->n_others : c->n_others) <= CHAT_COMMANDS_PER_S_MAX) {
+        return false;
     }
-    return false;
+    int64_t wait_ms = 1000 - (int64_t)(env_now_ns(c->chat->env) / 1000000 % 1000);
+    conn_error_wait(c, "too_fast", nonce_of(json), wait_ms, "at most %d commands a second",
+                    CHAT_COMMANDS_PER_S_MAX);
+    return true;
 }
 
 /* Clients that cut text at a fixed length can split a character. The message is then parsed only to
@@ -332,10 +344,9 @@ static bool answer_cut_text(struct conn *c, const uint8_t *text, size_t n)
         json = text_repair_json(copy, n) ? json_loadb(copy, n, JSON_REJECT_DUPLICATES, NULL) : NULL;
     }
     free(copy);
-    const char *nonce = member_text(json, "nonce");
     bool repaired = json_is_object(json) && find_command(member_text(json, "type")) != NULL;
     if (repaired) {
-        conn_error(c, "bad_text", nonce != NULL && strlen(nonce) <= CHAT_NONCE_MAX ? nonce : NULL,
+        conn_error(c, "bad_text", nonce_of(json),
                    "the message contains a partial character: half of a surrogate pair, incomplete "
                    "UTF-8, or NUL");
     }
@@ -352,10 +363,15 @@ void conn_message(void *data, struct ws_conn *ws, const uint8_t *text, size_t n,
         irc_receive(c, text, n);
         return;
     }
-    if (too_many(c)) {
+    if (conn_count(c) > CHAT_ABUSE_PER_S_MAX) {
+        ws_close(c->ws, 1008, "too many commands");
         return;
     }
     json_t *json = binary ? NULL : json_load_request(text, n, &where);
+    if (is_too_fast(c, json)) {
+        json_decref(json);
+        return;
+    }
     if (binary) {
         conn_error(c, "bad_json", NULL, "a message must be a JSON object in a text frame");
     } else if (json == NULL && answer_cut_text(c, text, n)) {

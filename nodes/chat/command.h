@@ -16,7 +16,7 @@ enum {
     NEEDS_MEMBER = NEEDS_ROOM | NEEDS_USER,
     NEEDS_MODERATOR = NEEDS_MEMBER | 4,
     NEEDS_OWNER = NEEDS_MEMBER | 8,
-    NEEDS_PACE = 16, /* one per chat.rate_ms and user, for moderators only in their own requests */
+    NEEDS_PACE = 16, /* one per chat.rate_ms and room; for moderators only in their own requests */
     NEEDS_TIME = 32, /* its time is charged to the client's address */
     /* A relay forwards NEEDS_USER and these two to a node (link/forward.h). */
     RUNS_ON_NODE = 64,
@@ -123,6 +123,13 @@ bool request_submit_to(struct conn *c, const struct request *r, enum view_topic 
 /* False: too many requests of the connection are in flight, and the client got an error. */
 bool request_may_submit(struct conn *c, const struct request *r);
 void request_submit(struct conn *c, struct request *r);
+struct ack {
+    enum view_topic topic;
+    const char *key, *nonce;
+    int64_t offset;
+    bool is_repeated; /* an earlier request has acted for it */
+};
+void conn_acknowledge(struct conn *c, const struct ack *ack);
 /* Answers as if the fold had rejected the request. */
 void request_refuse(struct conn *c, const struct request *r, enum verdict verdict, int64_t detail);
 

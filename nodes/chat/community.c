@@ -1,4 +1,5 @@
 /* Requests for polls, predictions, points and raids, and for a room's present state. */
+#include "nodes/chat/admission/pace.h"
 #include "nodes/chat/earlier.h"
 #include "nodes/chat/other_room.h"
 #include "nodes/chat/person.h"
@@ -82,12 +83,24 @@ static void put_own_ban(struct bytes *out, const struct conn *c, const char *roo
     }
 }
 
+static void put_pace(struct bytes *out, const struct conn *c, const char *room)
+{
+    struct pace_sender sender = {c->user, room, ACCOUNT_NONE};
+    if (c->user[0] == '\0') {
+        return;
+    }
+    (void)standing_role(c->chat->views, room, c->user, env_wall_ms(c->chat->env), &sender.role);
+    struct pace pace = pace_advised(c->chat, &sender);
+    bytes_printf(out, ",\"pace\":{\"interval_ms\":%u,\"burst\":%u}", pace.interval_ms, pace.burst);
+}
+
 int chat_state_put(struct bytes *out, struct conn *c, const char *room)
 {
     struct state_out o = {c->chat, room, c->user, out};
     const struct gate_policy *policy = NULL;
     person_put(out, c, room);
     put_own_ban(out, c, room);
+    put_pace(out, c, room);
     int rc = chat_state(c->chat->views, room, c->user, put_state, &o);
     rc = rc == 0 ? policy_get(c->chat, room, &policy) : rc;
     for (size_t i = 0; rc == 0 && i < policy->stored->n_entries; i++) {

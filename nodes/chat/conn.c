@@ -235,6 +235,11 @@ void conn_send_json(struct conn *c, const struct bytes *json)
     }
 }
 
+const char *given_nonce(const char *nonce)
+{
+    return nonce != NULL && nonce[0] != '\0' ? nonce : NULL;
+}
+
 struct bytes answer_begin(const char *type, const char *room, const char *nonce)
 {
     struct bytes json;
@@ -266,7 +271,7 @@ static void send_error(struct conn *c, const char *code, const char *nonce, int6
     (void)str_vshorten(text, sizeof(text), fmt, args);
     json_put_member(&json, "code", code);
     json_put_member(&json, "message", text);
-    if (nonce != NULL && nonce[0] != '\0') {
+    if (given_nonce(nonce) != NULL) {
         json_put_member(&json, "nonce", nonce);
     }
     if (wait_ms > 0) {

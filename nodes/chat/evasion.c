@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/admission.h"
+#include "nodes/chat/admission/pace.h"
 #include "nodes/site/gate/words.h"
 #include "nodes/site/secrets/keyring.h"
 #include "proto/messages.h"
@@ -47,12 +48,10 @@ static void store(struct chat *chat, char *name, const char *user, int64_t expir
 
 void evasion_on_ban(struct chat *chat, const char *room, const char *user)
 {
-    uint64_t hash = chat_hash(chat, user),
-             life_ms = (uint64_t)chat->node->config->chat_address_s * 1000;
-    const struct rate_slot *slot = chat_rate_slot(chat, hash);
+    uint64_t life_ms = (uint64_t)chat->node->config->chat_address_s * 1000;
+    const struct rate_slot *slot = pace_last_message(chat, user, room);
     char name[PRIVATE_NAME_MAX + 1];
-    if (life_ms > 0 && slot->user == hash && slot->address != 0 &&
-        slot->room == chat_hash(chat, room) &&
+    if (life_ms > 0 && slot != NULL && slot->address != 0 &&
         env_now_ns(chat->env) < slot->next_ns + life_ms * 1000000 &&
         private_at_level(chat->views, VIEW_RULES_6)) {
         mark_name(chat, room, slot->address, name);

@@ -70,12 +70,12 @@ static int find_start(struct conn *c, const char *name, struct source_wait *wait
     return rc;
 }
 
-static int enter(struct conn *c, const char *name, const struct joining *joining,
+static int enter(struct conn *c, const struct request *r, const struct joining *joining,
                  const struct room_info *info)
 {
     struct room *room = NULL;
     struct sub *sub = NULL;
-    int rc = room_get(c->chat, name, joining->format, &room);
+    int rc = room_get(c->chat, r->room, joining->format, &room);
     rc = rc == 0 ? sub_new(c, room, &sub) : rc;
     if (rc != 0) {
         return rc;
@@ -86,7 +86,7 @@ static int enter(struct conn *c, const char *name, const struct joining *joining
         bool is_kept = joining->after + 1 >= joining->kept_from;
         sub_resume(sub, is_kept ? joining->after : joining->kept_from - 1, joining->reads_source);
     }
-    struct bytes json = answer_begin("joined", name, NULL);
+    struct bytes json = answer_begin("joined", r->room, given_nonce(r->nonce));
     json_put_number(&json, "offset", sub->after);
     json_put_number(&json, "slow", info->slow);
     bytes_printf(&json, ",\"resumed\":%s,\"settings\":%s",
@@ -138,7 +138,7 @@ static int join(struct conn *c, const struct request *r, const struct room_info 
         history.limit = (unsigned)n_earlier;
         rc = history_read(c, &history, wait);
     }
-    rc = rc == 0 ? enter(c, r->room, &joining, info) : rc;
+    rc = rc == 0 ? enter(c, r, &joining, info) : rc;
     struct sub *sub = rc == 0 ? conn_sub(c, r->room) : NULL;
     if (sub != NULL) {
         sub->ticket = request_copy_ticket(r);
@@ -178,7 +178,7 @@ static void do_leave(struct conn *c, struct request *r)
         return;
     }
     sub_free(sub);
-    struct bytes json = answer_begin("left", r->room, NULL);
+    struct bytes json = answer_begin("left", r->room, given_nonce(r->nonce));
     conn_answer(c, &json);
 }
 
@@ -186,7 +186,7 @@ static int send_history(struct conn *c, const struct request *r, const struct ro
                         struct source_wait *wait)
 {
     (void)info;
-    struct history history = {.room = r->room, .nonce = r->nonce[0] != '\0' ? r->nonce : NULL};
+    struct history history = {.room = r->room, .nonce = given_nonce(r->nonce)};
     int64_t limit;
     if (!request_number(r, "before", SOURCE_NEWEST, &history.before) ||
         !request_number(r, "limit", 50, &limit)) {
@@ -241,7 +241,7 @@ void request_state(struct conn *c, struct request *r)
 
 static void do_ping(struct conn *c, struct request *r)
 {
-    struct bytes json = answer_begin("pong", NULL, r->nonce[0] != '\0' ? r->nonce : NULL);
+    struct bytes json = answer_begin("pong", NULL, given_nonce(r->nonce));
     conn_answer(c, &json);
 }
 

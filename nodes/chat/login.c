@@ -169,7 +169,7 @@ void conn_log_in(struct conn *c, const struct pass *pass, const char *nonce)
     for (const struct sub *sub = c->subs; sub != NULL; sub = sub->next) {
         forward_presence(c, sub->room->name);
     }
-    struct bytes json = answer_begin("authed", NULL, NULL);
+    struct bytes json = answer_begin("authed", NULL, given_nonce(nonce));
     json_put_member(&json, "user", c->user);
     json_put_member(&json, "display_name", c->display_name);
     conn_answer(c, &json);

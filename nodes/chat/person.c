@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "nodes/chat/admission/repeat.h"
 #include "nodes/chat/link/forward.h"
 #include "proto/accounts.pb-c.h"
 #include "views/accounts/private.h"
@@ -150,6 +151,7 @@ static void do_mute(struct conn *c, struct request *r)
 static void do_role(struct conn *c, struct request *r)
 {
     Weir__RoleSet m = WEIR__ROLE_SET__INIT;
+    Weir__RequestMark mark;
     Weir__AccountsRecord record = WEIR__ACCOUNTS_RECORD__INIT;
     struct account_user user;
     enum account_role role = ACCOUNT_NONE, present = ACCOUNT_NONE;
@@ -163,6 +165,7 @@ static void do_role(struct conn *c, struct request *r)
     } else if (request_read(c, r, accounts_user(c->chat->views, m.user, &user)) &&
                request_read(c, r, accounts_role(c->chat->views, r->room, m.user, &present)) &&
                request_outranks(c, r, m.user)) {
+        m.request = repeat_mark(c, r, &mark);
         m.channel = r->channel.name;
         m.by = c->user;
         m.role = gives ? m.role : message_text("");

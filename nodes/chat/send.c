@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <strings.h>
 
+#include "nodes/chat/admission/pace.h"
 #include "nodes/chat/checks.h"
 #include "nodes/chat/evasion.h"
 #include "nodes/chat/other_room.h"
@@ -200,14 +201,27 @@ static bool send_message(struct sending *s)
     return request_submit_to(s->c, s->r, VIEW_CHAT, s->r->room, &s->r->draft.record.base);
 }
 
+static void refuse_early(struct conn *c, const struct request *r, const struct pace_sender *sender,
+                         int64_t wait_ms)
+{
+    struct pace pace = pace_exceeded(c->chat, sender);
+    if (pace.burst == 1) {
+        conn_error_wait(c, "rate_limited", r->nonce, wait_ms, "one message every %u ms",
+                        pace.interval_ms);
+    } else {
+        conn_error_wait(c, "rate_limited", r->nonce, wait_ms,
+                        "one message every %u ms, after a burst of %u", pace.interval_ms,
+                        pace.burst);
+    }
+}
+
 static void do_send(struct conn *c, struct request *r)
 {
     struct chat *chat = c->chat;
     struct sending s = {.c = c, .r = r, .m = &r->draft.message, .now_ms = env_wall_ms(chat->env)};
     const char *text = member_text(r->json, "text"), *wrong = text_fault(text == NULL ? "" : text);
-    uint64_t hash = chat_hash(chat, c->user), now_ns = env_now_ns(chat->env);
-    uint32_t rate_ms = chat->node->config->chat_rate_ms;
-    struct rate_slot *slot = chat_rate_slot(chat, hash);
+    const struct pace_sender sender = {c->user, r->room, r->role};
+    int64_t wait_ms = pace_message_wait_ms(chat, &sender);
     bool announces = strcmp(s.m->style, "announcement") == 0;
     if (wrong != NULL) {
         conn_error(c, "bad_text", r->nonce, "%s", wrong);
@@ -215,16 +229,13 @@ static void do_send(struct conn *c, struct request *r)
         request_wrong(c, r);
     } else if (announces && r->role < ACCOUNT_MODERATOR) {
         conn_error(c, "forbidden", r->nonce, "only moderators of %s may announce", r->room);
-    } else if (slot->user == hash && now_ns < slot->next_ns) {
-        conn_error_wait(c, "rate_limited", r->nonce,
-                        (int64_t)(slot->next_ns - now_ns) / 1000000 + 1, "one message every %u ms",
-                        rate_ms);
+    } else if (wait_ms > 0) {
+        refuse_early(c, r, &sender, wait_ms);
     } else if (request_may_submit(c, r)) { /* first, so that overload causes little work */
         s.m->text = message_text(text);
         s.normal = words_normal(text);
         if (send_message(&s)) {
-            *slot = (struct rate_slot){hash, now_ns + (uint64_t)rate_ms * 1000000,
-                                       chat_hash(chat, r->room), c->address};
+            pace_count_message(chat, &sender, c->address);
             metric_add(chat->messages, 1);
         }
         free(s.normal);

@@ -2,12 +2,17 @@
  * order, and acknowledged when this node's view has folded them. */
 #include <stdlib.h>
 
-#include "nodes/chat/command.h"
+#include "nodes/chat/admission/repeat.h"
 #include "nodes/chat/link/forward.h"
 #include "nodes/chat/link/remote.h"
 #include "nodes/homes/homes.h"
 #include "views/accounts/private.h"
 #include "views/chat/combiner.h"
+
+/* Of a connection, in all rooms. Other requests can use the remaining places. */
+#define MESSAGES_IN_FLIGHT_MAX 200
+
+_Static_assert(MESSAGES_IN_FLIGHT_MAX + CHAT_SENDS_PER_CONN_MAX < UINT8_MAX, "n_sends counts them");
 
 struct submission {
     struct view_submit submit;
@@ -32,7 +37,7 @@ static void refuse(struct conn *c, const struct command *command, const char *ro
     const char *code = verdict_name(verdict), *reason = chat_settings_reason(verdict);
     const struct {
         const char *code, *text;
-    } texts[VERDICT_HELD + 1] = {
+    } texts[VERDICT_NONCE_USED + 1] = {
         [VERDICT_MALFORMED] = {"bad_request", command->usage},
         [VERDICT_EXISTS] = {command->body == CHAT_BODY(BAN) ? "already_banned" : code,
                             command->exists},
@@ -40,6 +45,8 @@ static void refuse(struct conn *c, const struct command *command, const char *ro
         [VERDICT_LIMIT] = {code, command->limit},
         [VERDICT_FENCED] = {"forbidden", command->fenced},
         [VERDICT_HELD] = {code, "your message waits for a moderator"},
+        [VERDICT_NONCE_USED] = {code, "you have used this nonce for another message in this room; "
+                                      "give each message a random one"},
     };
     if (reason != NULL && detail > 0) {
         conn_error_wait(c, code, nonce, detail, "%s in %s: wait %lld s", reason, room,
@@ -50,7 +57,7 @@ static void refuse(struct conn *c, const struct command *command, const char *ro
         conn_error(c, code, nonce, "you are banned from %s", room);
     } else if (verdict == VERDICT_RATE) {
         conn_error_wait(c, code, nonce, detail, "too soon after the last one");
-    } else if (verdict <= VERDICT_HELD && texts[verdict].text != NULL) {
+    } else if (verdict <= VERDICT_NONCE_USED && texts[verdict].text != NULL) {
         conn_error(c, texts[verdict].code, nonce, "%s", texts[verdict].text);
     } else {
         conn_error(c, code, nonce, "refused: %s", code);
@@ -60,6 +67,19 @@ static void refuse(struct conn *c, const struct command *command, const char *ro
 void request_refuse(struct conn *c, const struct request *r, enum verdict verdict, int64_t detail)
 {
     refuse(c, r->command, r->room, r->nonce, verdict, detail);
+}
+
+void conn_acknowledge(struct conn *c, const struct ack *ack)
+{
+    struct bytes json =
+        answer_begin("ack", ack->topic == VIEW_PRIVATE ? NULL : ack->key, ack->nonce);
+    if (ack->topic == VIEW_CHAT) {
+        json_put_number(&json, "offset", ack->offset);
+    }
+    if (ack->is_repeated) {
+        json_put_raw(&json, ",\"repeated\":true");
+    }
+    conn_answer(c, &json);
 }
 
 static void answer(struct conn *c, const struct submission *s, enum verdict verdict)
@@ -72,12 +92,9 @@ static void answer(struct conn *c, const struct submission *s, enum verdict verd
         refuse(c, s->command, s->key, s->nonce, verdict, detail);
         return;
     }
-    struct bytes json = answer_begin("ack", s->topic == VIEW_PRIVATE ? NULL : s->key, s->nonce);
-    if (s->topic == VIEW_CHAT) {
-        json_put_number(&json, "offset",
-                        verdict == VERDICT_DUPLICATE && detail >= 0 ? detail : s->submit.offset);
-    }
-    conn_answer(c, &json);
+    bool is_repeated = verdict == VERDICT_DUPLICATE && detail >= 0;
+    conn_acknowledge(c, &(struct ack){s->topic, s->key, s->nonce,
+                                      is_repeated ? detail : s->submit.offset, is_repeated});
 }
 
 static int produce(struct submission *s);
@@ -190,12 +207,43 @@ bool conn_submits_to(struct conn *c, uint32_t partition)
     return is_found;
 }
 
+static bool is_message(const struct command *command)
+{
+    return command->body == CHAT_BODY(MESSAGE);
+}
+
+/* Messages count for each room. Other requests count apart, so messages never keep a ban out. */
+static unsigned count_in_flight(struct conn *c, const struct request *r)
+{
+    unsigned n = 0;
+    LIST_FOREACH(it, &c->sends)
+    {
+        const struct submission *s = list_entry(it, struct submission, by_conn);
+        if (is_message(r->command)) {
+            n += is_message(s->command) && strcmp(s->key, r->room) == 0;
+        } else {
+            n += !is_message(s->command);
+        }
+    }
+    return n;
+}
+
+static bool refuse_as_busy(struct conn *c, const struct request *r, unsigned limit)
+{
+    conn_error(c, "busy", r->nonce, "too many messages in flight (limit %u); wait for an ack",
+               limit);
+    return false;
+}
+
 bool request_may_submit(struct conn *c, const struct request *r)
 {
-    if (c->n_sends >= CHAT_SENDS_PER_CONN_MAX) {
-        conn_error(c, "busy", r->nonce, "too many messages in flight (limit %d); wait for an ack",
-                   CHAT_SENDS_PER_CONN_MAX);
-        return false;
+    bool is_of_team = is_message(r->command) && r->role >= ACCOUNT_VIP;
+    unsigned limit = is_of_team ? CHAT_TEAM_MESSAGES : CHAT_SENDS_PER_CONN_MAX;
+    if (is_message(r->command) && c->n_sends >= MESSAGES_IN_FLIGHT_MAX) {
+        return refuse_as_busy(c, r, MESSAGES_IN_FLIGHT_MAX);
+    }
+    if (c->n_sends >= limit && count_in_flight(c, r) >= limit) {
+        return refuse_as_busy(c, r, limit);
     }
     return true;
 }
@@ -227,7 +275,10 @@ bool request_submit_to(struct conn *c, const struct request *r, enum view_topic 
 
 void request_submit(struct conn *c, struct request *r)
 {
+    Weir__RequestMark mark;
+    r->draft.record.request = repeat_mark(c, r, &mark);
     (void)request_submit_to(c, r, VIEW_CHAT, r->room, &r->draft.record.base);
+    r->draft.record.request = NULL;
 }
 
 struct conn *chat_submitter(struct chat *chat, const char *user, const char *nonce)

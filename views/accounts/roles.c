@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "views/accounts/priv.h"
+#include "views/receipts/receipts.h"
 #include "views/text.h"
 #include "views/user_index.h"
 
@@ -70,7 +71,7 @@ static int check_room(struct account_fold *f, const Weir__RoleSet *m)
     return rc == 0 && n >= ACCOUNT_ROLES_MAX ? account_refuse(f, VERDICT_LIMIT) : rc;
 }
 
-int account_fold_role_set(struct account_fold *f, const Weir__RoleSet *m)
+static int set_role(struct account_fold *f, const Weir__RoleSet *m)
 {
     enum account_role role;
     struct bytes b;
@@ -104,6 +105,20 @@ int account_fold_role_set(struct account_fold *f, const Weir__RoleSet *m)
     bytes_put_be64(&b, (uint64_t)f->record->append_ms);
     text_put(&b, m->by);
     return view_put_bytes(f->txn, KEY(account_roles, m->channel, m->user), &b);
+}
+
+int account_fold_role_set(struct account_fold *f, const Weir__RoleSet *m)
+{
+    const struct fold_record *record = f->record;
+    int rc = receipt_judge(f->txn, m->channel, m->request, record->append_ms, &f->detail);
+    if (rc != 0) {
+        return rc > 0 ? account_refuse(f, (enum verdict)rc) : rc;
+    }
+    rc = set_role(f, m);
+    if (rc != 0 || f->verdict != VERDICT_OK) {
+        return rc;
+    }
+    return receipt_put(f->txn, m->channel, m->request, record->offset, record->append_ms);
 }
 
 /* Roles in the cluster have no entry. */

@@ -6,6 +6,7 @@
 #include "proto/accounts.pb-c.h"
 #include "views/accounts/priv.h"
 #include "views/limits/tables.h"
+#include "views/receipts/receipts.h"
 #include "views/schedule/priv.h"
 #include "views/schema/entry.h"
 #include "views/ties/priv.h"
@@ -250,5 +251,6 @@ const struct view_table *const accounts_tables[] = {
     &ties_of_users,
     &ties_of_groups,
     &account_sso_sessions,
+    &request_receipts,
     NULL,
 };

@@ -4,6 +4,7 @@
 #include "base/system/memory.h"
 #include "views/chat/fold.h"
 #include "views/chat/memory.h"
+#include "views/receipts/receipts.h"
 
 #define FILTER_BYTES (32U << 20)
 
@@ -46,6 +47,19 @@
 RECORDS(RECORD_FOLD)
 static const struct record_type types[] = {RECORDS(RECORD_TYPE)};
 
+static int fold_once(struct chat_fold *f, const Weir__RequestMark *mark)
+{
+    int rc = receipt_judge(f->txn, f->room, mark, f->now_ms, &f->detail);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = f->record->type->fold(f, f->record->body);
+    if (rc != 0 || f->detail != 0) { /* an undo that needs more records has not acted yet */
+        return rc;
+    }
+    return receipt_put(f->txn, f->room, mark, f->record->offset, f->now_ms);
+}
+
 static int chat_fold(void *state, struct fold_txn *txn, const struct fold_record *record,
                      struct view_event *ret_event, struct error *err)
 {
@@ -59,7 +73,7 @@ static int chat_fold(void *state, struct fold_txn *txn, const struct fold_record
     (void)err;
     f.outcome->room = m->room;
     int rc = record->type == NULL || !name_valid(m->room) ? VERDICT_MALFORMED
-                                                          : record->type->fold(&f, record->body);
+                                                          : fold_once(&f, m->request);
     ret_event->verdict = rc > 0 ? (enum verdict)rc : VERDICT_OK;
     ret_event->detail = f.detail;
     return rc < 0 ? rc : 0;

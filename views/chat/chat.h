@@ -19,6 +19,8 @@
  * accepted message, even one sent before it was on. The producer checks who may ban or set slow
  * mode, and whose messages are exempt: channel owners are in another partition, in another order.
  *
+ * A record with the mark of a request that has acted is a VERDICT_DUPLICATE (receipts/receipts.h).
+ *
  * An event's detail, for the submitter of the record:
  *
  *   VERDICT_DUPLICATE           the offset that counts; -1 when it is no longer kept

@@ -100,6 +100,13 @@ int chat_blank(struct chat_fold *f, const struct chat_item *item)
     return rc == 0 ? chat_item_rewrite(f, &blank) : rc;
 }
 
+/* The author may still be repeating the message. */
+static int blank_with_receipt(struct chat_fold *f, const struct chat_item *item)
+{
+    int rc = chat_note_removed_text(f, item);
+    return rc == 0 ? chat_blank(f, item) : rc;
+}
+
 static int blank_rejection(struct chat_fold *f, int64_t offset)
 {
     Weir__ChatAction *logged = NULL;
@@ -149,7 +156,7 @@ int chat_settle(struct chat_fold *f, int64_t offset)
         return enqueue(f, QUEUE_MODERATORS, offset);
     }
     bool may_restore = r->body_case != CHAT_BODY(MESSAGE) || r->message->exempt;
-    return may_restore ? enqueue(f, QUEUE_AUTHORS, offset) : chat_blank(f, &item);
+    return may_restore ? enqueue(f, QUEUE_AUTHORS, offset) : blank_with_receipt(f, &item);
 }
 
 int chat_note_rejection(struct chat_fold *f, const char *user, int64_t offset)
@@ -171,7 +178,7 @@ static int expire_text(struct chat_fold *f, enum queue queue, int64_t offset)
         return rc == 0 ? blank_rejection(f, offset) : rc;
     }
     bool is_due = queue == QUEUE_AUTHORS ? chat_withdrawn(&item) : item.deleted_by != NULL;
-    return is_due && !chat_is_blank(f, &item) ? chat_blank(f, &item) : 0;
+    return is_due && !chat_is_blank(f, &item) ? blank_with_receipt(f, &item) : 0;
 }
 
 static int expire_one(void *data, const struct stored_key *kv)

@@ -105,6 +105,12 @@ int chat_step_count(struct chat_fold *f, int64_t ms, int64_t *ret_count);
 /* Takes a held message out of the queue. VERDICT_NOT_FOUND. */
 int chat_release(struct chat_fold *f, int64_t offset, Weir__ChatMessage **ret_message);
 
+/* --- repeated.c */
+/* The verdict of a message whose nonce the kept or held message at `first` has. */
+int chat_judge_used_nonce(struct chat_fold *f, const Weir__ChatMessage *m, int64_t first);
+/* Before the text of a deleted item is removed. */
+int chat_note_removed_text(struct chat_fold *f, const struct chat_item *item);
+
 /* --- target.c. A target is what a moderator's record sets: a user's ban, a message's deletion,
  * a setting, the pin, or an entry of the policy. */
 void chat_target_name(const Weir__ChatRecord *r, char *out, size_t size);

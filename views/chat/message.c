@@ -1,11 +1,13 @@
 /* Accepts, holds or rejects messages. */
 #include <string.h>
 #include <strings.h>
+#include <sys/param.h>
 
 #include "base/fault.h"
 #include "views/chat/fold.h"
 
-#define BURST_MS ((int64_t)CHAT_RATE_MS * CHAT_BURST)
+#define BURST_MS      ((int64_t)CHAT_RATE_MS * CHAT_BURST)
+#define TEAM_BURST_MS ((int64_t)CHAT_TEAM_RATE_MS * (CHAT_TEAM_MESSAGES - 1) + BURST_MS)
 
 /* The state that decides a message. It is read once. */
 struct sender {
@@ -40,31 +42,27 @@ static bool message_valid(const Weir__ChatMessage *m)
 
 /* Generic cell rate algorithm (ITU-T I.371 annex A), virtual scheduling: tat is the time when the
  * next message is due. */
-static int rate_judge(struct chat_fold *f, struct chat_member *member)
+static int rate_judge(struct chat_fold *f, const Weir__ChatMessage *m, struct chat_member *member)
 {
-    int64_t now = f->now_ms;
-    if (member->tat_ms - BURST_MS > now) {
-        return chat_refuse(f, VERDICT_RATE, member->tat_ms - BURST_MS - now);
+    bool is_team = m->exempt && fold_rules(f->txn) >= CHAT_TEAM_RULES;
+    int64_t wait_ms = member->tat_ms - (is_team ? TEAM_BURST_MS : BURST_MS) - f->now_ms;
+    if (wait_ms > 0) {
+        return chat_refuse(f, VERDICT_RATE, wait_ms);
     }
-    member->tat_ms = (member->tat_ms > now ? member->tat_ms : now) + CHAT_RATE_MS;
+    member->tat_ms = MAX(member->tat_ms, f->now_ms) + (is_team ? CHAT_TEAM_RATE_MS : CHAT_RATE_MS);
     return 0;
 }
 
 /* Its verdict comes first: a message sent again after a lost answer gets the first one's. */
 static int nonce_judge(struct chat_fold *f, const Weir__ChatMessage *m, struct sender *s)
 {
-    Weir__ChatAction *held = NULL;
     struct chat_nonce nonce;
     int rc = chat_nonce_find(f->txn, f->room, &s->room, m, &nonce);
     s->free_tag = nonce.free_tag;
     if (rc != 0 || nonce.first < 0) {
         return rc;
     }
-    rc = view_get(f->txn, KEY(chat_held, f->room, nonce.first), &held);
-    if (rc != 0) {
-        return rc;
-    }
-    return chat_refuse(f, held->record != NULL ? VERDICT_HELD : VERDICT_DUPLICATE, nonce.first);
+    return chat_judge_used_nonce(f, m, nonce.first);
 }
 
 /* Only reads. */
@@ -287,7 +285,7 @@ int chat_fold_message(struct chat_fold *f, const Weir__ChatMessage *m)
     int rc = message_valid(m) ? sender_get(f, m, &s) : VERDICT_MALFORMED;
     rc = rc == 0 ? nonce_judge(f, m, &s) : rc;
     rc = rc == 0 ? judge(f, m, &s) : rc;
-    rc = rc == 0 ? rate_judge(f, &s.member) : rc;
+    rc = rc == 0 ? rate_judge(f, m, &s.member) : rc;
     if (rc != 0) {
         return rc;
     }

@@ -3,6 +3,7 @@
 #include "proto/chat.pb-c.h"
 #include "views/chat/state.h"
 #include "views/effects.h"
+#include "views/receipts/receipts.h"
 
 #define OFFSET_PART PART("offset", U64)
 #define WITH_ROOM   ERASED_FROM(VIEW_RULES_8)
@@ -110,11 +111,32 @@ TABLE(chat_copies, "o", "A room's position in the outbox of a partition.",
       .value = AS_NUMBER("the number of the newest copied event"), .with_channel = BRIDGED);
 
 /* A table precedes those that it refers to, because other records may come between two erasures. */
-const struct view_table *const chat_tables[] = {
-    &effect_actors,     &effect_values,      &chat_rejections, &chat_actions_by_user,
-    &chat_actions,      &chat_held,          &chat_nonces,     &chat_items_by_user,
-    &chat_replay_times, &chat_replay_steps,  &chat_old_items,  &chat_items,
-    &chat_bans,         &chat_look_alikes,   &chat_members,    &chat_digests,
-    &chat_contests,     &chat_points,        &chat_extras,     &chat_policies,
-    &chat_tag_pages,    &chat_rooms,         &chat_expiries,   &chat_expiry_starts,
-    &chat_notices,      &chat_notice_floors, &chat_copies,     NULL};
+const struct view_table *const chat_tables[] = {&effect_actors,
+                                                &effect_values,
+                                                &chat_rejections,
+                                                &chat_actions_by_user,
+                                                &chat_actions,
+                                                &chat_held,
+                                                &chat_nonces,
+                                                &chat_items_by_user,
+                                                &chat_replay_times,
+                                                &chat_replay_steps,
+                                                &chat_old_items,
+                                                &chat_items,
+                                                &chat_bans,
+                                                &chat_look_alikes,
+                                                &chat_members,
+                                                &chat_digests,
+                                                &chat_contests,
+                                                &chat_points,
+                                                &chat_extras,
+                                                &chat_policies,
+                                                &chat_tag_pages,
+                                                &chat_rooms,
+                                                &chat_expiries,
+                                                &chat_expiry_starts,
+                                                &chat_notices,
+                                                &chat_notice_floors,
+                                                &chat_copies,
+                                                &request_receipts,
+                                                NULL};

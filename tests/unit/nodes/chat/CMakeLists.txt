@@ -1,5 +1,5 @@
 weir_test(chat_ring SOURCES test_ring.c DEPS nodes/shared config net base)
-foreach(name chat chat_rules)
+foreach(name chat chat_rules chat_admission)
   weir_test(${name} SOURCES test_${name}.c gateway.c records.c
     DEPS nodes/chat nodes/shared nodes/homes nodes/upstream views net store media clients/log proto log config base
     PKGS libuv jansson libprotobuf-c
