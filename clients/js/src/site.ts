@@ -139,6 +139,7 @@ export class Site {
       token: this.options.token,
       WebSocket,
       learn: () => this.learn(),
+      actsOnce: () => this.honoursKeys(), // both begin with the same upgrade
       report: this.options.onListenerError ?? console.error,
     });
     return this.rooms.open(name.toLowerCase(), options);

@@ -27,7 +27,9 @@ const STABLE_MS = 5000; // a connection that ends sooner after its join counts a
 const DETOUR_MS = 120_000;
 // Closed for what this client did or asked for: the node is well.
 const OWN_DOING = [1000, 1008, 1009];
+// An error without a nonce has a meaning of its own.
 const AUTH_NONCE = 'auth';
+const LEAVE_NONCE = 'leave';
 
 export class Connection {
   /** The origin of the present or the last socket. */
@@ -85,7 +87,7 @@ export class Connection {
     this.members.delete(room);
     if (this.members.size === 0) return this.end();
     this.left.add(room);
-    this.tell({ type: 'leave', room });
+    this.tell({ type: 'leave', room, nonce: LEAVE_NONCE });
   }
 
   noteJoined(): void {
@@ -220,11 +222,11 @@ export class Connection {
       this.hasCredential = false;
     }
     // Without a nonce, the server has dropped a request or a room, and does not say which.
-    const isLoss =
-      !nonce && (code === 'too_fast' || (code === 'room_not_found' && this.members.size > 1));
+    const isShared = this.members.size + this.left.size > 1;
+    const isLoss = !nonce && (code === 'too_fast' || (code === 'room_not_found' && isShared));
     // A node that is still starting can neither check a token nor read a room, but another can.
     const isUnable = code === 'unavailable' && (!nonce || nonce === AUTH_NONCE);
-    if (isLoss || isUnable) this.drop(true);
+    if (isLoss || isUnable) this.drop(isUnable);
     return isLoss || isUnable;
   }
 

@@ -132,6 +132,12 @@ export type RoomEvent =
         | { type: 'sampled'; skipped: number }
       ));
 
+/** A user may send `burst` messages at once, and then one every `interval_ms`. */
+export interface Pace {
+  burst: number;
+  interval_ms: number;
+}
+
 /** The answer to `state`. */
 export interface State {
   now: number;
@@ -142,6 +148,8 @@ export interface State {
   points: number;
   color: string;
   muted: string[];
+  /** Not from nodes before 0.6. */
+  pace?: Pace;
   /** While the user is banned in this room. */
   ban?: { until: number; reason: string };
   votes: { id: number; option: number; points: number }[];

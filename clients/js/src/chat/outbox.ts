@@ -5,6 +5,7 @@
 import { backoffMs } from '../net/backoff.js';
 import { newNonce } from '../net/nonce.js';
 import { isPassing, type Refusal } from './answers.js';
+import type { Pace } from './events.js';
 
 export interface Command {
   type: 'send' | 'ban' | 'unban' | 'delete' | 'restore' | 'slow' | 'set';
@@ -57,6 +58,10 @@ const SAME: Partial<Record<Command['type'], string>> = {
 };
 
 export class Outbox {
+  /** While it is unknown, only refusals slow the messages down. */
+  pace: Pace | undefined;
+  /** When the whole burst of the pace is available again. */
+  private restedAt = 0;
   private readonly messages: Lane = { entries: [], timer: undefined };
   private readonly actions: Lane = { entries: [], timer: undefined };
   private isOpen = false;
@@ -115,13 +120,17 @@ export class Outbox {
 
   /** Everything is refused, as after logging out. */
   refuseAll(why: Refusal): void {
-    for (const entry of this.waiting()) {
-      this.take(entry.nonce);
-      this.events.refused(entry, why);
-    }
+    const entries = this.waiting();
+    this.actions.entries = [];
+    this.messages.entries = [];
+    this.attempts.clear();
+    this.events.changed();
+    for (const entry of entries) this.events.refused(entry, why);
   }
 
   acked(nonce: string, offset?: number): void {
+    if (this.laneOf(nonce) === this.messages)
+      this.restedAt = Math.max(this.restedAt, Date.now()) + (this.pace?.interval_ms ?? 0);
     const entry = this.take(nonce);
     if (entry) this.events.done(entry, offset);
   }
@@ -154,15 +163,28 @@ export class Outbox {
     clearTimeout(lane.timer);
     const head = lane.entries[0];
     if (!this.isOpen || !head) return;
+    const earlyMs = lane === this.messages ? this.msUntilDue() : 0;
+    if (earlyMs > 0) return this.later(lane, earlyMs);
     this.attempts.set(head.nonce, (this.attempts.get(head.nonce) ?? 0) + 1);
     head.isSent = true;
     this.events.tell({ ...head.command, nonce: head.nonce });
-    lane.timer = setTimeout(() => this.next(lane), SILENCE_MS);
+    this.later(lane, SILENCE_MS);
+  }
+
+  private msUntilDue(): number {
+    if (!this.pace) return 0;
+    const { burst, interval_ms } = this.pace;
+    // The clock may have been set back.
+    this.restedAt = Math.min(this.restedAt, Date.now() + burst * interval_ms);
+    return this.restedAt - (burst - 1) * interval_ms - Date.now();
   }
 
   private later(lane: Lane, ms: number): void {
     clearTimeout(lane.timer);
-    lane.timer = setTimeout(() => this.next(lane), ms);
+    lane.timer = setTimeout(() => {
+      this.next(lane);
+      this.events.changed();
+    }, ms);
   }
 
   private take(nonce: string): Entry | undefined {

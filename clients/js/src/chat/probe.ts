@@ -33,7 +33,8 @@ export function serverWithRoom(
       answer: (a) => {
         if (a.type === 'welcome') name = a.node;
         else if (a.type === 'joined') finish(a.stalled !== true);
-        else if (a.type === 'error') finish(false);
+        // A token without the scope for chat still reads.
+        else if (a.type === 'error' && a.code !== 'forbidden') finish(false);
       },
       closed: () => finish(false),
     });

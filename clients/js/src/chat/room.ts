@@ -34,6 +34,8 @@ export interface Ack {
 
 export interface RoomHost {
   sleep(ms: number): Promise<void>;
+  /** The site recognises each repeated change by its nonce. */
+  actsOnce(): Promise<boolean>;
   report(error: unknown): void;
   ended(room: Room): void;
 }
@@ -59,8 +61,11 @@ export class Room {
   private readonly listeners: Listeners;
   private readonly commands = new Map<Entry, Promised<Ack>>();
   private readonly awaitingJoin: Promised<void>[] = [];
+  private asking = 0;
   private hasBeenJoined = false;
   private isConnected = false;
+  /** A token without the scope for chat only reads. */
+  private logInRefusal: Refusal | undefined;
   private ending: WeirError | undefined;
   private closing: Promise<void> | undefined;
 
@@ -79,12 +84,18 @@ export class Room {
         this.emit(event.type, event);
         this.emit('event', event);
       },
-      hint: (hint) => this.emit(hint.type, hint),
+      hint: (hint) => {
+        if (hint.type === 'role_changed') this.learnPace();
+        this.emit(hint.type, hint);
+      },
+      error: (why) => {
+        if (why.code === 'forbidden') this.logInRefusal = why;
+      },
       gap: (after, until) => this.emit('gap', { after, until }),
       user: (user) => (this.user = user),
       excluded: (why) => this.fail(why),
       done: (entry, offset) => this.take(entry)?.resolve({ offset }),
-      refused: (entry, why) => this.take(entry)?.reject(new WeirError(why)),
+      refused: (entry, why) => this.take(entry)?.reject(this.errorOf(why)),
     });
     this.ready = this.joined();
   }
@@ -148,18 +159,10 @@ export class Room {
     return this.ask('state');
   }
 
-  /** Any other request. A change whose answer is lost fails with `no_connection`. */
-  async ask<T = Ack>(type: string, fields: object = {}): Promise<T> {
-    const nonce = newNonce();
-    for (let tries = 1; ; tries++) {
-      await this.joined();
-      const outcome = await this.membership.ask<T>({ ...fields, type }, nonce);
-      if (outcome.ok) return outcome.value;
-      const isUnknown = ['no_connection', 'unknown_outcome'].includes(outcome.code);
-      const mayRepeat = isUnknown ? READS.includes(type) : isPassing(outcome);
-      if (!mayRepeat || tries === ASK_TRIES) throw new WeirError(outcome);
-      await this.host.sleep(outcome.retry_ms ?? backoffMs(ASK_PAUSES, tries - 1));
-    }
+  /** Any other request. At a site before 0.6, a change whose answer is lost is not repeated. */
+  ask<T = Ack>(type: string, fields: object = {}): Promise<T> {
+    this.asking++;
+    return this.askRepeatedly<T>(type, fields).finally(() => this.asking--);
   }
 
   /** No more events come. What waits to be sent gets up to 30 s, and is rejected after that. */
@@ -169,6 +172,20 @@ export class Room {
       this.end(CLOSED);
     });
     return this.closing;
+  }
+
+  private async askRepeatedly<T>(type: string, fields: object): Promise<T> {
+    const nonce = newNonce();
+    const isRepeatable = READS.includes(type) || (await this.host.actsOnce());
+    for (let tries = 1; ; tries++) {
+      await this.joined();
+      const outcome = await this.membership.ask<T>({ ...fields, type }, nonce);
+      if (outcome.ok) return outcome.value;
+      const isUnknown = ['no_connection', 'unknown_outcome'].includes(outcome.code);
+      const mayRepeat = isUnknown ? isRepeatable : isPassing(outcome);
+      if (!mayRepeat || tries === ASK_TRIES) throw this.errorOf(outcome);
+      await this.host.sleep(outcome.retry_ms ?? backoffMs(ASK_PAUSES, tries - 1));
+    }
   }
 
   private do(command: Command): Promise<Ack> {
@@ -204,14 +221,27 @@ export class Room {
       return;
     }
     this.hasBeenJoined = true;
+    this.learnPace();
     this.awaitingJoin.splice(0).forEach(({ resolve }) => resolve());
     this.emit('joined', { node, offset: this.offset });
+  }
+
+  private learnPace(): void {
+    const { membership } = this;
+    if (this.user === undefined) return;
+    void membership.ask<State>({ type: 'state' }).then((outcome) => {
+      if (outcome.ok) membership.outbox.pace = outcome.value.pace;
+    });
+  }
+
+  private errorOf(why: Refusal): WeirError {
+    return new WeirError(why.code === 'unauthorized' ? (this.logInRefusal ?? why) : why);
   }
 
   /** The error must reach somebody. If nobody waits for it, it is an unhandled rejection. */
   private fail(why: Refusal): void {
     if (this.ending) return;
-    const isAwaited = this.commands.size > 0 || this.awaitingJoin.length > 1;
+    const isAwaited = this.commands.size > 0 || this.asking > 0;
     const error = this.end({ ...why, message: `room ${this.name}: ${why.message}` });
     if (this.listeners.emit('error', error) || isAwaited || this.closing)
       this.ready.catch(() => undefined);

@@ -13,6 +13,7 @@ export interface RoomsOptions {
   WebSocket: SocketClass;
   /** Resolves when the nodes are known, or could not be learnt. */
   learn(): Promise<void>;
+  actsOnce(): Promise<boolean>;
   report(error: unknown): void;
 }
 
@@ -39,9 +40,10 @@ export class Rooms {
   constructor(private readonly options: RoomsOptions) {}
 
   open(name: string, options: RoomOptions): Room {
-    const { network, report } = this.options;
+    const { network, actsOnce, report } = this.options;
     const room = new Room(name, options, this.connectionFor(name), {
       sleep: (ms) => network.sleep(ms),
+      actsOnce,
       report,
       ended: (ended) => this.forget(ended),
     });

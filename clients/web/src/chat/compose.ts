@@ -11,7 +11,8 @@ import { h, icon, replace } from '../app/dom';
 import { clock, span } from '../app/format';
 import { logInPath } from '../app/session';
 import { t } from '../text';
-import type { Command, Entry, Refusal } from './outbox';
+import type { Refusal } from 'weir-client/chat/answers';
+import type { Command, Entry } from 'weir-client/chat/outbox';
 
 const TEXT_MAX = 500;
 const TICK_MS = 200;

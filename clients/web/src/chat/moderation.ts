@@ -7,7 +7,8 @@ import { refusalText } from './state';
 import { h, replace } from '../app/dom';
 import { span } from '../app/format';
 import { t } from '../text';
-import type { Command, Entry, Refusal } from './outbox';
+import type { Refusal } from 'weir-client/chat/answers';
+import type { Command, Entry } from 'weir-client/chat/outbox';
 
 const NOTICE_MS = 20_000;
 

@@ -3,7 +3,7 @@ import type { RoomEvent } from 'weir-client/chat/events';
 import { h, replace } from '../app/dom';
 import { span } from '../app/format';
 import { t } from '../text';
-import type { Command } from './outbox';
+import type { Command } from 'weir-client/chat/outbox';
 
 interface Setting {
   name: string;

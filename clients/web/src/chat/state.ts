@@ -2,8 +2,8 @@
 import { computed, signal } from '@preact/signals';
 import { readsEnglish, t } from '../text';
 import type { Contest, Emote, Pin, RoomEvent, State } from 'weir-client/chat/events';
-import type { Refusal } from './outbox';
-import type { Outcome } from './questions';
+import type { Refusal } from 'weir-client/chat/answers';
+import type { Outcome } from 'weir-client/chat/questions';
 import { changedSetting } from './settings';
 
 const NAMES_KEPT = 300;

@@ -1,6 +1,6 @@
 // Actions on many held messages. They are sent one by one, so each is in the log and can be undone.
 import type { Message, Page } from 'weir-client/chat/events';
-import type { Outcome } from '../chat/questions';
+import type { Outcome } from 'weir-client/chat/questions';
 import { refusalText, type RoomState } from '../chat/state';
 import { sleep } from '../net/nodes';
 import { comparable } from '../text/forms';

@@ -1,22 +1,15 @@
 // Requests as the user who is logged in, to whichever node answers.
-import { backoffMs } from 'weir-client/net/backoff';
-import type { Failure } from 'weir-client/api/generated';
+import { attempt, isRepeatable } from 'weir-client/api/attempts';
+import { encode, exchange, type Refused, type Result } from 'weir-client/api/exchange';
+import type { AnswerOf, BodyArgument, BodyOf, Change } from 'weir-client/api/requests';
 import * as nodes from './nodes';
 import { cookieUser, pass, passFor } from './pass';
-import type { AnswerOf, BodyArgument, BodyOf, Change } from 'weir-client/api/requests';
 import { withTicket } from './tickets';
 
-export type Result<T> =
-  | { ok: true; value: T }
-  | { ok: false; status: number; code: string; message: string; failure?: Partial<Failure> };
+export type { Result };
 
-const TRIES = 7; // while the nodes elect a new leader
-const PAUSES = { firstMs: 300, maxMs: 1500, factor: 1.6 };
-const NO_ANSWER = { ok: false, status: 0, code: 'no_answer', message: '' } as const;
-const REPEATABLE = new Set(['GET', 'PUT', 'DELETE']);
-const NETWORK_TRIES = 3;
-const ANSWER_MS = 20_000;
-const UPLOAD_MS = 120_000;
+// Enough for the nodes to elect a new leader. A person is told of a rate limit at once.
+const PATIENCE = { tries: 7, unansweredTries: 3, waitMs: 0 };
 
 /** These set or need a cookie of the page's own address. */
 const WITH_COOKIES = new Set([
@@ -28,37 +21,18 @@ const WITH_COOKIES = new Set([
 ]);
 
 /** One request to the node at `origin`. It throws without an answer. */
-export async function askAt<T>(
+export function askAt<T>(
   origin: string,
   method: string,
   path: string,
   body?: BodyInit,
 ): Promise<Result<T>> {
-  const signal = AbortSignal.timeout(body instanceof Blob ? UPLOAD_MS : ANSWER_MS);
   const bearer = passFor(origin);
   const headers = {
     'Accept-Language': document.documentElement.lang,
     ...(bearer !== undefined && { Authorization: `Bearer ${bearer}` }),
   };
-  const response = await fetch(origin + withTicket(path), {
-    method,
-    body,
-    headers,
-    cache: 'no-store',
-    signal,
-  });
-  // Public routes report a missing video in plain text. That is no failure of the node.
-  if (response.status === 404 && response.headers.get('Content-Type')?.startsWith('text/plain'))
-    return { ok: false, status: 404, code: 'not_found', message: (await response.text()).trim() };
-  const answer = (response.status === 204 ? {} : await response.json()) as T & Partial<Failure>;
-  if (response.ok) return { ok: true, value: answer };
-  return {
-    ok: false,
-    status: response.status,
-    code: answer.error ?? '',
-    message: answer.message ?? '',
-    failure: answer,
-  };
+  return exchange<T>(nodes.network, origin + withTicket(path), { method, headers, body });
 }
 
 /** What a pass may not do is repeated at the page's own address, if that answers. */
@@ -74,11 +48,11 @@ async function askWithFallback<T>(
   return askAt<T>(location.origin, method, path, body);
 }
 
-function isPassing(method: string, code: string): boolean {
-  return (
-    code === 'unavailable' ||
-    (method === 'PUT' && ['unknown_outcome', 'stopping', 'busy'].includes(code))
-  );
+/** The pass may have expired, or be of an earlier log-in. The cookie decides. */
+function dropPass(why: Refused, origin: string): boolean {
+  if (why.status !== 401 || passFor(origin) === undefined) return false;
+  pass.value = undefined;
+  return true;
 }
 
 /** The node in use, unless the user would be logged out there. */
@@ -89,7 +63,7 @@ export function usualOrigin(): string {
 async function originFor(method: string, path: string): Promise<string> {
   if (!nodes.hasOthers.peek()) return location.origin;
   const first = WITH_COOKIES.has(path) ? location.origin : usualOrigin();
-  if (REPEATABLE.has(method) || (await nodes.answers(first))) return first;
+  if (isRepeatable(method) || (await nodes.answers(first))) return first;
   await nodes.failed(first);
   return WITH_COOKIES.has(path) ? nodes.origin() : usualOrigin();
 }
@@ -104,22 +78,16 @@ export async function askUnchecked<T>(
   path: string,
   body?: object,
 ): Promise<Result<T>> {
-  const data = body === undefined || body instanceof Blob ? body : JSON.stringify(body);
-  for (let tries = 1; ; tries++) {
-    const origin = await originFor(method, path);
-    try {
-      const result = await askWithFallback<T>(origin, method, path, data);
-      if (result.ok || tries === TRIES) return result;
-      // The pass may have expired, or be of an earlier log-in. The cookie decides.
-      if (result.status === 401 && method === 'GET' && passFor(origin) !== undefined)
-        pass.value = undefined;
-      else if (!isPassing(method, result.code)) return result;
-    } catch {
-      await nodes.failed(origin);
-      if (!REPEATABLE.has(method) || tries >= NETWORK_TRIES) return NO_ANSWER;
-    }
-    await nodes.sleep(backoffMs(PAUSES, tries - 1));
-  }
+  const data = encode(body);
+  return attempt<T>({
+    method,
+    patience: PATIENCE,
+    origin: () => originFor(method, path),
+    send: (origin) => askWithFallback<T>(origin, method, path, data),
+    failed: nodes.failed,
+    sleep: nodes.sleep,
+    mend: (why, origin) => method === 'GET' && dropPass(why, origin),
+  });
 }
 
 /** The same with the types of the endpoint's row. */

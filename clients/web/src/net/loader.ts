@@ -12,7 +12,7 @@ import Hls, {
 } from 'hls.js';
 import { backoffMs } from 'weir-client/net/backoff';
 import * as delivery from './delivery';
-import { readiness } from './readiness';
+import { readiness } from './nodes';
 
 type Context = LoaderContext;
 type Inner = Loader<Context>;

@@ -2,8 +2,8 @@
 // While the encoder pauses, no server is ahead, and the player stays.
 import { isSampled } from '../net/crowd';
 import * as delivery from '../net/delivery';
-import { sleep } from '../net/nodes';
-import { readiness, type Readiness } from '../net/readiness';
+import { readiness, sleep } from '../net/nodes';
+import type { Readiness } from 'weir-client/net/nodes';
 import { Stall, type Round } from 'weir-client/net/stall';
 import { positionAt } from './position';
 
