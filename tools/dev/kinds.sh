@@ -6,7 +6,7 @@
 #     run_KIND NAME    runs one prepared test
 
 # shellcheck disable=SC2034 # for plan.sh and runner.sh
-KINDS=(lint page tools unit tsan fuzz e2e sanitized jepsen)
+KINDS=(lint client page tools unit tsan fuzz e2e sanitized jepsen)
 
 # --- Linters ---
 
@@ -49,7 +49,7 @@ run_lint() {
     esac
 }
 
-# --- Node's tests of the page and of the tools ---
+# --- Node's tests of the client library, the page and the tools ---
 
 # list_node_tests FOLDER
 list_node_tests() {
@@ -64,6 +64,7 @@ node_test_file() {
     case $1 in
     e2e/* | sanitized/*) TEST_FILE=tests/e2e/${1#*/}.test.mjs ;;
     tools/*) TEST_FILE=tools/test/${1#*/}.test.mjs ;;
+    client/*) TEST_FILE=clients/js/test/${1#*/}.test.mjs ;;
     page/*) TEST_FILE=clients/web/test/${1#*/}.test.mjs ;;
     *) TEST_FILE='' ;;
     esac
@@ -79,6 +80,18 @@ run_node_test() {
     if grep -Eq '^✔ .*\.test\.mjs \(' "$WEIR_E2E_LOGS/report"; then
         die "the file has reported no test"
     fi
+}
+
+list_client() {
+    list_node_tests clients/js/test
+}
+
+needs_client() {
+    needs web_modules
+}
+
+run_client() {
+    run_node_test "clients/js/test/$1.test.mjs"
 }
 
 list_page() {

@@ -131,7 +131,7 @@ find_stray_files() {
     local file
     for file in $(project_files '*.test.*' '*/test_*.c'); do
         case $file in
-        tests/e2e/*.test.mjs | clients/web/test/*.test.mjs | tools/test/*.test.mjs) ;;
+        tests/e2e/*.test.mjs | clients/*/test/*.test.mjs | tools/test/*.test.mjs) ;;
         # These need programs that Debian lacks: ./dev deployments
         tests/trials/compose.test.mjs | tests/trials/kubernetes.test.mjs) ;;
         tests/trials/drill.test.mjs | tests/trials/service.test.mjs) ;; # likewise: ./dev drill

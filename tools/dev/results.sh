@@ -12,7 +12,7 @@ NOT_READ_BY_C="$NEVER_READ|  (tests/e2e|docs)/"
 NOT_READ_BY_NODE="$NEVER_READ|  tests/(unit|sim|raft_fuzz)/"
 declare -A NOT_READ=([unit]=$NOT_READ_BY_C [tsan]=$NOT_READ_BY_C [fuzz]=$NOT_READ_BY_C
     [jepsen]=$NOT_READ_BY_C [page]=$NOT_READ_BY_NODE [e2e]=$NOT_READ_BY_NODE
-    [sanitized]=$NOT_READ_BY_NODE)
+    [sanitized]=$NOT_READ_BY_NODE [client]=$NOT_READ_BY_NODE)
 
 # What changes tests, apart from files. The runner's own variables only change when they run.
 describe_surroundings() {

@@ -1,4 +1,4 @@
-// The web app's types of the requests that change something.
+// The client library's types of requests and responses.
 import { section } from './markdown.mts';
 import { nameOf, operations, schemaIn, type Operation, type Schema } from './openapi.mts';
 import type { Output } from './project.mts';
@@ -24,8 +24,22 @@ function rowOf({ name, requestBody, responses }: Operation): string {
   return `  ${row.match(/\S.{0,94}[;,|](?= |$)/g)!.join('\n    ')}\n`;
 }
 
+function readRowOf({ name, responses }: Operation): string {
+  const schema = schemaIn(responses['200']);
+  const path = name.slice('GET '.length).replace(/\{\w+\}/g, '*');
+  return schema?.$ref ? `  '${path}': ${typeOf(schema)};\n` : '';
+}
+
+function table(file: string, name: string, rows: string[]): Output {
+  const text = `// prettier-ignore\nexport interface ${name} {\n${rows.sort().join('')}}\n`;
+  return section(`clients/js/src/api/${file}`, text);
+}
+
 export function webTypes(): Output[] {
-  const rows = operations.filter(({ name }) => /^(POST|PUT|DELETE) .api/.test(name)).map(rowOf);
-  const text = `// prettier-ignore\nexport interface Routes {\n${rows.sort().join('')}}\n`;
-  return [section('clients/js/src/api/routes.d.ts', text)];
+  const changes = operations.filter(({ name }) => /^(POST|PUT|DELETE) .api/.test(name));
+  const reads = operations.filter(({ name }) => name.startsWith('GET /api/'));
+  return [
+    table('routes.d.ts', 'Routes', changes.map(rowOf)),
+    table('reads.d.ts', 'Reads', reads.map(readRowOf)),
+  ];
 }

@@ -3,7 +3,7 @@ import { attempt, isRepeatable } from './api/attempts.js';
 import { encode, exchange } from './api/exchange.js';
 import { takesKey } from './api/keys.js';
 import { itemsOf, type ItemOf, type ListsOf } from './api/pages.js';
-import type { AnswerOf, BodyArgument, BodyOf, Change } from './api/requests.js';
+import type { AnswerOf, BodyArgument, BodyOf, Change, ReadOf } from './api/requests.js';
 import type { Room, RoomOptions } from './chat/room.js';
 import { Rooms } from './chat/rooms.js';
 import type { SocketClass } from './chat/socket.js';
@@ -72,7 +72,8 @@ export class Site {
   }
 
   /** A request to the API. It resolves with the JSON response, or is rejected with a WeirError. */
-  ask<T = object>(method: 'GET', path: string): Promise<T>;
+  ask<P extends string>(method: 'GET', path: P): Promise<ReadOf<P>>;
+  ask<T>(method: 'GET', path: string): Promise<T>;
   ask<M extends Change, P extends string>(
     method: M,
     path: P,
@@ -83,12 +84,13 @@ export class Site {
   }
 
   /** The items in the member `list` of all pages: `site.list('/api/streams', 'streams')`. */
-  list<Page = Record<string, unknown[]>, List extends ListsOf<Page> = ListsOf<Page>>(
-    path: string,
+  list<P extends string, List extends ListsOf<ReadOf<P>>>(
+    path: P,
     list: List,
-  ): AsyncGenerator<ItemOf<Page[List]>, void> {
-    const items = itemsOf((page) => this.ask('GET', page), path, String(list));
-    return items as AsyncGenerator<ItemOf<Page[List]>, void>;
+  ): AsyncGenerator<ItemOf<ReadOf<P>[List]>, void>;
+  list<Item>(path: string, list: string): AsyncGenerator<Item, void>;
+  list(path: string, list: string): AsyncGenerator<unknown, void> {
+    return itemsOf((page) => this.ask<object>('GET', page), path, list);
   }
 
   /**
@@ -133,6 +135,7 @@ export class Site {
     if (typeof name !== 'string' || name === '') throw new TypeError('a room needs a name');
     const WebSocket = this.options.WebSocket ?? (globalThis.WebSocket as SocketClass | undefined);
     if (!WebSocket) throw new TypeError(NO_WEBSOCKET);
+    if (!this.rooms) void this.warnIfSilent();
     this.rooms ??= new Rooms({
       nodes: this.nodes,
       network: this.network,
@@ -166,7 +169,11 @@ export class Site {
       method,
       isKeyed,
       origin: () => this.nodeFor(isKeyed || isRepeatable(method)),
-      send: (node) => exchange(this.network, node + path, { method, headers, body: data }),
+      send: async (node) => {
+        const answer = await exchange(this.network, node + path, { method, headers, body: data });
+        if (!answer.ok && answer.status === 503) await this.nodes.leaveIfUnready();
+        return answer;
+      },
       failed: (node) => this.nodes.origins.failed(node),
       sleep: (ms) => this.network.sleep(ms),
       patience: PATIENCE,
@@ -195,6 +202,13 @@ export class Site {
     return this.node;
   }
 
+  /** Rooms wait for a site that is down, so a mistyped address would go unnoticed. */
+  private async warnIfSilent(): Promise<void> {
+    await this.learn();
+    if (this.learntAt === -Infinity && !this.closing)
+      console.warn(`weir-client: no Weir site answers at ${this.url}; the rooms keep trying`);
+  }
+
   /** Only the first list of nodes is waited for. */
   private async prepare(): Promise<void> {
     const learning = this.learn();
@@ -206,7 +220,10 @@ export class Site {
     this.learning ??= this.nodes
       .learn()
       .then(
-        () => void (this.learntAt = Date.now()),
+        () => {
+          this.learntAt = Date.now();
+          void this.nodes.leaveIfUnready();
+        },
         () => undefined, // the next request or connection asks again
       )
       .finally(() => (this.learning = undefined));

@@ -9,6 +9,7 @@ const target = { addEventListener: ignore, removeEventListener: ignore };
 const sockets = new EventEmitter();
 const nextSocket = async () => (await once(sockets, 'new'))[0];
 globalThis.WebSocket = class {
+  readyState = 1;
   sent = [];
   constructor(url) {
     this.url = url;
@@ -59,7 +60,8 @@ test("a request that needs the cookie is repeated at the page's own address", as
   const withCookie = await Promise.race([nextSocket(), outcome]);
   assert.equal(withCookie.url, 'ws://site.test/chat');
   withCookie.answer({ type: 'authed' });
-  assert.deepEqual(withCookie.sent, withPass.sent);
+  const withoutNonces = ({ sent }) => sent.map((command) => ({ ...command, nonce: '' }));
+  assert.deepEqual(withoutNonces(withCookie), withoutNonces(withPass));
   withCookie.answer({ type: 'ack' });
   assert.equal((await outcome).ok, true);
   assert.ok(withCookie.isClosed);

@@ -69,7 +69,7 @@ export class Membership implements Member {
     private readonly start: Start,
     public events: Partial<MembershipEvents>,
   ) {
-    this.begins = start.after;
+    this.begins = start.after ?? undefined; // a stored offset may be null
     this.outbox = new Outbox(start.waitsForSlowMode ?? false, {
       tell: (command) => this.tell(command),
       done: (entry, offset) => {

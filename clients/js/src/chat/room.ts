@@ -3,6 +3,7 @@ import { CLOSED, WeirError } from '../error.js';
 import { backoffMs } from '../net/backoff.js';
 import { newNonce } from '../net/nonce.js';
 import { isPassing, type Refusal } from './answers.js';
+import { checked } from './check.js';
 import type { Connection } from './connection.js';
 import type { Hint, Page, RoomEvent, State } from './events.js';
 import { Listeners } from './listeners.js';
@@ -117,7 +118,7 @@ export class Room {
 
   /** Messages go out in order, as fast as the room allows, and each appears once. */
   send(text: string, options: Pick<Command, 'reply_to' | 'style'> = {}): Promise<Ack> {
-    return this.do({ ...options, type: 'send', text });
+    return this.do({ type: 'send', text }, options);
   }
 
   /** Without `seconds`, the ban is permanent. */
@@ -125,11 +126,11 @@ export class Room {
     user: string,
     options: Pick<Command, 'seconds' | 'reason' | 'must_exist'> = {},
   ): Promise<Ack> {
-    return this.do({ ...options, type: 'ban', user });
+    return this.do({ type: 'ban', user }, options);
   }
 
   unban(user: string, options: Pick<Command, 'timeout'> = {}): Promise<Ack> {
-    return this.do({ ...options, type: 'unban', user });
+    return this.do({ type: 'unban', user }, options);
   }
 
   /** Deletes the message at this offset. */
@@ -175,11 +176,12 @@ export class Room {
   }
 
   private async askRepeatedly<T>(type: string, fields: object): Promise<T> {
+    const request = checked(fields, { type });
     const nonce = newNonce();
     const isRepeatable = READS.includes(type) || (await this.host.actsOnce());
     for (let tries = 1; ; tries++) {
       await this.joined();
-      const outcome = await this.membership.ask<T>({ ...fields, type }, nonce);
+      const outcome = await this.membership.ask<T>(request, nonce);
       if (outcome.ok) return outcome.value;
       const isUnknown = ['no_connection', 'unknown_outcome'].includes(outcome.code);
       const mayRepeat = isUnknown ? isRepeatable : isPassing(outcome);
@@ -188,11 +190,12 @@ export class Room {
     }
   }
 
-  private do(command: Command): Promise<Ack> {
+  private do(fields: Command, options: object = {}): Promise<Ack> {
     return new Promise((resolve, reject) => {
       if (this.ending) throw this.ending;
       if (this.closing) throw new WeirError(CLOSED);
       if (this.commands.size >= WAITING_MAX) throw new WeirError(FULL);
+      const command = checked(options, fields);
       this.commands.set(this.membership.outbox.add(command), { resolve, reject });
     });
   }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { load } from './load.mjs';
 
-const { Origins, otherOrigins } = await load('../../js/src/net/origins.ts');
+const { Origins, otherOrigins } = await load('net/origins.ts');
 const inner = [
   { name: 'n1', http: '10.0.0.1:8080' },
   { name: 'n2', http: '10.0.0.2:8080' },

@@ -21,7 +21,7 @@ function world(t) {
     [globalThis.setTimeout, globalThis.clearTimeout] = real;
   });
   const w = { told: [], done: [], refused: [] };
-  w.outbox = new Outbox('room', {
+  w.outbox = new Outbox(false, {
     tell: (c) => w.told.push(c),
     done: (e) => w.done.push(e.command),
     refused: (e, why) => w.refused.push([e.command.text ?? e.command.user, why.code]),

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { load } from './load.mjs';
 
-const { Heartbeat } = await load('../../js/src/net/heartbeat.ts');
+const { Heartbeat } = await load('net/heartbeat.ts');
 
 /** Timers and the clock in the hand of the test. `suspend` lets time pass without timers. */
 function world(t) {
