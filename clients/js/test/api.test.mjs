@@ -141,6 +141,14 @@ for (const next of [null, '', undefined]) {
   });
 }
 
+test('a list of a log continues from an offset, while there is more', async (t) => {
+  const page = (next, more) => reply({ events: [next], next, more });
+  const w = world(t, [page(7, true), page(9, false)]);
+  const items = [];
+  for await (const item of w.site.list('/api/channels/river/alerts', 'events')) items.push(item);
+  assert.deepEqual([items, w.requests[1].search], [[7, 9], '?from=7']);
+});
+
 test('a list with a wrong name fails', async (t) => {
   const w = world(t, [reply({ clips: [] })]);
   await assert.rejects(w.site.list(CLIPS, 'clip').next(), { code: 'not_a_list' });

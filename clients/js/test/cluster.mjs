@@ -1,6 +1,11 @@
 // Three nodes in memory, which speak enough of the chat protocol, and fail when a test says so.
+import { createHash } from 'node:crypto';
 import { simulatedTime } from '../../web/test/time.mjs';
 import { load } from './load.mjs';
+
+// Pauses and the choice of servers are random. Each run of a test gets the same numbers.
+let draws = 0;
+Math.random = () => createHash('sha256').update(String(draws++)).digest().readUInt32BE() / 2 ** 32;
 
 export const { Site, WeirError } = await load('index.ts');
 export const TOKEN = 'wt_bot';

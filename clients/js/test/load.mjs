@@ -1,13 +1,8 @@
 // Turns modules of src/ into JavaScript, with the web app's esbuild.
-import { createHash } from 'node:crypto';
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
 
 const esbuild = createRequire(new URL('../../web/', import.meta.url))('esbuild');
-
-// Pauses and the choice of servers are random. Each run of a test gets the same numbers.
-let draws = 0;
-Math.random = () => createHash('sha256').update(String(draws++)).digest().readUInt32BE() / 2 ** 32;
 
 export async function bundle(name, options = {}) {
   const { outputFiles } = await esbuild.build({

@@ -12,14 +12,16 @@ type Cursor = string | number | null | undefined;
 
 /** A search has a cursor for each of its lists. */
 function cursorOf(page: object, list: string): Cursor {
-  const { next } = page as { next?: Cursor | Record<string, Cursor> };
+  const { next, more } = page as { next?: Cursor | Record<string, Cursor>; more?: boolean };
+  if (more === false) return undefined; // the alerts name the next offset also at their end
   return typeof next === 'object' && next !== null ? next[list] : next;
 }
 
-function withCursor(path: string, after: string): string {
+/** A number is an offset in a log. */
+function withCursor(path: string, cursor: string | number): string {
   const [route, query] = path.split(/\?(.*)/);
   const words = new URLSearchParams(query);
-  words.set('after', after);
+  words.set(typeof cursor === 'number' ? 'from' : 'after', String(cursor));
   return `${route}?${words}`;
 }
 
@@ -35,11 +37,11 @@ export async function* itemsOf(
     if (!Array.isArray(items))
       throw new WeirError({ code: 'not_a_list', message: `${path} has no list "${list}"` });
     yield* items;
-    const after = String(cursorOf(page, list) ?? '');
-    if (after === '') return;
-    const next = withCursor(path, after);
+    const cursor = cursorOf(page, list) ?? '';
+    if (cursor === '') return;
+    const next = withCursor(path, cursor);
     if (next === at)
-      throw new WeirError({ code: 'not_a_list', message: `${path} is not paged by "after"` });
+      throw new WeirError({ code: 'not_a_list', message: `${path} repeats its page` });
     at = next;
   }
 }
