@@ -54,7 +54,7 @@ function connection(answers = true) {
   return c;
 }
 
-test('a quiet connection that answers pings lives, also when timers run once a minute', async (t) => {
+test('a connection that answers pings lives, also when timers run once a minute', async (t) => {
   const w = world(t);
   const c = connection();
   c.beat.heard();

@@ -87,7 +87,7 @@ test('otherOrigins: which nodes a page may use', () => {
     assert.deepEqual(otherOrigins(page, nodes), expected, what);
 });
 
-test('failed: the next node that answers is used, and an unreachable one holds nobody up', async () => {
+test('failed: the next node that answers is used, and a silent one holds nobody up', async () => {
   const asked = [];
   const o = new Origins('a', (origin) => {
     asked.push(origin);
@@ -117,7 +117,7 @@ test('failed: when nobody answers, the page returns to its own address', async (
   assert.equal(o.current, 'own');
 });
 
-test('failed: a node that failed shortly before is asked after the others, the last one at the end', async () => {
+test('failed: nodes that failed shortly before are asked last, the latest at the end', async () => {
   const asked = [];
   const o = new Origins('a', (origin) => {
     asked.push(origin);

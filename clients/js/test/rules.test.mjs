@@ -158,7 +158,7 @@ test('retries: passing errors repeat a request under its nonce, and others end i
 });
 
 for (const hasKeys of [true, false]) {
-  test(`retries: a lost poll is ${hasKeys ? '' : 'not '}repeated ${hasKeys ? 'from' : 'before'} 0.6`, async (t) => {
+  test(`retries: a lost poll ${hasKeys ? 'is repeated' : 'fails before 0.6'}`, async (t) => {
     const { cluster, pass, room } = await inRoom(t);
     cluster.hasKeys = hasKeys;
     cluster.intercept = ({ type }, { node }) => type === 'poll' && node === 'n1' && 'drop';

@@ -32,7 +32,9 @@ test('it relies on a key for exactly those changes that need a log-in', async (t
   const { paths } = await siteOf(t).ask('GET', '/api/openapi.json');
   for (const [path, operations] of Object.entries(paths)) {
     if (!path.startsWith('/api/')) continue;
-    for (const { 'x-right': right } of ['post', 'put', 'delete'].flatMap((m) => operations[m] ?? []))
+    for (const { 'x-right': right } of ['post', 'put', 'delete'].flatMap(
+      (m) => operations[m] ?? [],
+    ))
       assert.equal(takesKey(path), right !== 'anyone', path);
   }
 });
