@@ -7,8 +7,9 @@
 #include "nodes/runtime/json/dump.h"
 #include "nodes/runtime/json/out.h"
 
-#define DEPTH_MAX 4 /* deeper values are written at once */
-#define BYTES_MAX (256U << 20)
+#define DEPTH_MAX   4 /* deeper values are written at once */
+#define BYTES_MAX   (256U << 20)
+#define PIECE_BYTES (32U << 10) /* are compressed in one go */
 
 bool api_yield(struct api_request *req)
 {
@@ -79,10 +80,11 @@ static bool write_next(struct writer *w)
     return true;
 }
 
-void api_reply_large(struct api_request *req, json_t *object, const char *headers)
+/* Takes over `object`. NULL: the request was answered. */
+static struct http_body *write_large(struct api_request *req, json_t *object)
 {
     if (!api_check(req, api_own_json(req, object) != NULL ? 0 : WEIR_ENOMEM, "answer")) {
-        return;
+        return NULL;
     }
     struct writer w = {0};
     bytes_init(&w.out, BYTES_MAX);
@@ -92,9 +94,60 @@ void api_reply_large(struct api_request *req, json_t *object, const char *header
         has_more = write_next(&w);
         api_yield(req);
     }
-    if (api_check(req, bytes_error(&w.out), "answer")) {
-        api_reply_body(req, http_body_new(w.out.data, w.out.len), headers); /* owns the memory */
-    } else {
+    if (!api_check(req, bytes_error(&w.out), "answer")) {
         bytes_close(&w.out);
+        return NULL;
     }
+    struct http_body *body = http_body_new(w.out.data, w.out.len); /* owns the memory */
+    (void)api_check(req, body != NULL ? 0 : WEIR_ENOMEM, "answer");
+    return body;
+}
+
+void api_reply_large(struct api_request *req, json_t *object, const char *headers)
+{
+    struct http_body *body = write_large(req, object);
+    if (body != NULL) {
+        api_reply_body(req, body, headers);
+    }
+}
+
+/* Out of memory, the body stays uncompressed. */
+static void compress_in_slices(struct api_request *req, struct http_body *body)
+{
+    const unsigned n_pieces = (unsigned)howmany(body->len, PIECE_BYTES);
+    struct http_gzip_piece *pieces = calloc(n_pieces, sizeof(*pieces));
+    unsigned n = 0;
+    while (pieces != NULL && n < n_pieces && api_yield(req)) {
+        const size_t at = (size_t)n * PIECE_BYTES;
+        if (http_gzip_piece(body->data + at, MIN(PIECE_BYTES, body->len - at), &pieces[n]) != 0) {
+            break;
+        }
+        n++;
+    }
+    if (n == n_pieces) {
+        http_body_set_gzip(body, http_gzip_join(pieces, n));
+    }
+    for (unsigned i = 0; i < n; i++) {
+        free(pieces[i].data);
+    }
+    free(pieces);
+}
+
+void api_reply_document(struct api_request *req, json_t *object)
+{
+    struct http_body *body = write_large(req, object);
+    if (body == NULL) {
+        return;
+    }
+    compress_in_slices(req, body);
+    struct http_exchange *ex = api_take_exchange(req);
+    if (ex == NULL) {
+        http_body_unref(body);
+        return;
+    }
+    const struct http_entity entity = {.body = body,
+                                       .content_type = "application/json",
+                                       .headers = "Cache-Control: no-cache\r\n" HTTP_OPEN,
+                                       .compress = true};
+    http_respond_entity(ex, &entity);
 }

@@ -13,6 +13,8 @@ bool api_yield(struct api_request *req);
 
 /* Like api_reply_with and status 200, for an object of any size. It empties its arrays. */
 void api_reply_large(struct api_request *req, json_t *object, const char *headers);
+/* The same for a document that all clients get alike: it has an ETag, and is compressed. */
+void api_reply_document(struct api_request *req, json_t *object);
 
 /* In reply.c: like api_reply_with and status 200, for JSON as text. Owns the reference. */
 void api_reply_body(struct api_request *req, struct http_body *body, const char *headers);

@@ -30,6 +30,9 @@ export interface Message {
 export interface Operation {
   /** Such as `GET /api/channels/{name}`. */
   name: string;
+  /** A new row lacks these two until nodes/api/openapi/operations.c lists it. */
+  operationId?: string;
+  tags?: string[];
   parameters: {
     name: string;
     in: string;
@@ -40,9 +43,12 @@ export interface Operation {
   requestBody?: Message;
   responses: Record<string, Message>;
   'x-pass'?: boolean;
+  'x-scopes'?: string[];
+  'x-login'?: boolean;
 }
 
 interface Description {
+  tags: { name: string; 'x-displayName': string; description: string }[];
   paths: Record<string, Record<string, Omit<Operation, 'name'>>>;
   components: { schemas: Record<string, Schema> };
 }
@@ -50,6 +56,8 @@ interface Description {
 const description: Description = JSON.parse(weir('node', '--help-openapi'));
 
 export const schemas = description.components.schemas;
+
+export const tags = description.tags;
 
 export const operations: Operation[] = Object.entries(description.paths).flatMap(
   ([path, methods]) =>

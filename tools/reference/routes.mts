@@ -1,6 +1,13 @@
 // A page for each subject of the HTTP API, and their index.
 import * as md from './markdown.mts';
-import { operations, schemaIn, type Message, type Operation, type Schema } from './openapi.mts';
+import {
+  operations,
+  schemaIn,
+  tags,
+  type Message,
+  type Operation,
+  type Schema,
+} from './openapi.mts';
 import { problems, weir, type Output } from './project.mts';
 import {
   collectTypes,
@@ -25,60 +32,15 @@ interface Route {
   operation?: Operation;
 }
 
-/** A route belongs to the first subject that matches its path. */
-const SUBJECTS: [page: string, title: string, paths: RegExp][] = [
-  ['internal', 'Internal routes', /^\/internal\//],
-  ['hls', 'HLS and media files', /^\/hls\//],
-  ['webhooks', 'Webhooks', /\/webhooks\b/],
-  ['captions', 'Captions', /\/captions\b/],
-  ['uploads', 'Uploads', /\/uploads\b/],
-  ['collections', 'Collections', /\/collections\b/],
-  ['clips', 'Clips', /\/clips\b/],
-  [
-    'schedule',
-    'Schedules, reruns and reminders',
-    /\/(schedule|calendar|personal\.ics|holidays|reminders)\b/,
-  ],
-  [
-    'audiences',
-    'Audiences and guest links',
-    /\/(audience|ticket|access|guest-list|NAME\/addresses)\b/,
-  ],
-  ['groups', 'Groups, invitations and ties', /\/(groups|memberships|invitations|ties)\b/],
-  [
-    'cluster',
-    'Nodes, relays and backups',
-    /^\/(healthz|readyz|metrics)|\/(nodes|relays|tasks|backups|purges|time|admin\/restore)\b/,
-  ],
-  [
-    'payments',
-    'Subscriptions, tips and the ledger',
-    /\/(payments|subs\w*|tip|prices|payouts?|earnings|goal|ledger|refunds|offer)\b/,
-  ],
-  ['statistics', 'Statistics', /\/(statistics|viewers|playback|views)\b/],
-  ['storage', 'Storage limits and the trash', /\/(storage|trash|bulk)\b/],
-  ['chat', 'Chat, emotes and alerts', /\/(chat|bans|emotes|alerts|activity|validate)\b/],
-  ['recordings', 'Broadcasts and recordings', /\/(broadcasts|cut|positions|feed\.atom)\b/],
-  [
-    'ingest',
-    'Stream keys, inputs and restreaming',
-    /\/(whip|key|stream-\w+|ladder|languages|placeholder|restream|pull|health|end|hold|encoders)\b/,
-  ],
-  [
-    'follows',
-    'Follows and notifications',
-    /\/(follow\w*|news|signal|notifications|push|unsubscribe|me\/home|me\/channels)\b/,
-  ],
-  ['moderation', 'Reports, suspensions and the audit log', /\/(reports|suspension|actions)\b/],
-  ['search', 'Search and lists of streams', /\/(search|videos|streams|categories|oembed)\b/],
-  ['site', 'Site settings', /\/(site|setup|first-steps|\w+api\.json)\b/],
-  ['channels', 'Channels', /\/(channels|addresses)\b/],
-  [
-    'sessions',
-    'Sign-up, log-in and tokens',
-    /\/(login|logout|signup|oidc|reset|verify|tokens|pass|password|factor)\b/,
-  ],
-  ['users', 'Users and profiles', /\/(me|users|roles|export)\b/],
+interface Subject {
+  page: string;
+  title: string;
+  about: string;
+}
+
+const SUBJECTS: Subject[] = [
+  { page: 'internal', title: 'Internal routes', about: 'Routes for nodes and commands.' },
+  ...tags.map((tag) => ({ page: tag.name, title: tag['x-displayName'], about: tag.description })),
 ];
 
 const shapeOf = (name: string) => name.replace(/(?<= .*)(\{\w+\}|[A-Z]+)/g, '*');
@@ -102,8 +64,8 @@ function readRoutes(): Route[] {
     });
 }
 
-function subjectOf({ name }: Route): string | undefined {
-  return SUBJECTS.find(([, , paths]) => paths.test(name.split(' ')[1]))?.[0];
+function subjectOf({ name, operation }: Route): string | undefined {
+  return name.includes(' /internal/') ? 'internal' : operation?.tags?.[0];
 }
 
 /** They don't fit into a table's cell. */
@@ -146,12 +108,12 @@ function requestOf({ parameters, requestBody }: Operation): string {
 }
 
 function ownResponses({ responses }: Operation): [string, Message][] {
-  return Object.entries(responses).filter(([, response]) => !response.$ref);
+  return Object.entries(responses).filter(([status, { $ref }]) => !$ref && status !== '206');
 }
 
 function describeResponse([status, { content = {} }]: [string, Message]): string {
   const types = Object.entries(content).map(([type, { schema }]) =>
-    schema ? typeOf(schema) : md.code(type),
+    schema && type === 'application/json' ? typeOf(schema) : md.code(type),
   );
   return types.length > 0 ? `${status} with ${types.join(' or ')}` : status;
 }
@@ -164,12 +126,20 @@ function responsesOf(operation: Operation): string {
   );
 }
 
+function credentialsOf({ 'x-login': needsLogin, 'x-scopes': scopes }: Operation): string {
+  if (needsLogin) return ' It needs a log-in; a token is not enough.';
+  if (!scopes) return '';
+  return scopes.length > 0 ? ` Scope: ${scopes.map(md.code).join(' or ')}.` : ' Any token will do.';
+}
+
 function describe({ name, caller, takes, about, operation }: Route): string {
   const pass = operation?.['x-pass'] ? ' It accepts a pass.' : '';
+  const id = operation?.operationId ? `Id: ${md.code(operation.operationId)}. ` : '';
+  const credentials = operation ? credentialsOf(operation) : '';
   const head = md.blocks(
     md.heading(2, name),
     md.paragraph(md.sentence(md.escaped(about))),
-    md.paragraph(`Role: ${caller}.${pass}`),
+    md.paragraph(`${id}Role: ${caller}.${credentials}${pass}`),
   );
   if (!operation) return md.blocks(head, takes && md.paragraph(`It takes ${takes}.`));
   return md.blocks(head, requestOf(operation), responsesOf(operation));
@@ -184,14 +154,14 @@ function typesOf(routes: Route[]): string[] {
   return [...names].sort().map((name) => describeType(name));
 }
 
-function subjectPage(page: string, title: string, routes: Route[]): Output {
+function subjectPage({ page, title, about }: Subject, routes: Route[]): Output {
   const types = typesOf(routes);
   return md.page(
     `docs/reference/api/${page}.md`,
     `HTTP API: ${title}`,
     md.paragraph(
-      'The [overview](../api.md) explains authentication, roles, errors and pagination. ' +
-        '`?` marks optional fields.',
+      `${about} The [overview](../api.md) explains authentication, roles, errors and ` +
+        'pagination. `?` marks optional fields.',
     ),
     ...routes.map(describe),
     types.length > 0 ? md.heading(2, 'Response types') : '',
@@ -202,16 +172,15 @@ function subjectPage(page: string, title: string, routes: Route[]): Output {
 export function routes(): Output[] {
   const all = readRoutes();
   for (const route of all.filter((route) => !subjectOf(route))) {
-    problems.add(`tools/reference/routes.mts: add ${route.name} to a subject`);
+    problems.add(`nodes/api/openapi/operations.c: give ${route.name} an id and a subject`);
   }
-  const index = SUBJECTS.map(([page, title]) => `[${title}](api/${page}.md)`).sort();
+  const index = SUBJECTS.map(({ page, title }) => `[${title}](api/${page}.md)`).sort();
   return [
     md.section('docs/reference/api.md', md.list(index)),
-    ...SUBJECTS.map(([page, title]) =>
+    ...SUBJECTS.map((subject) =>
       subjectPage(
-        page,
-        title,
-        all.filter((route) => subjectOf(route) === page),
+        subject,
+        all.filter((route) => subjectOf(route) === subject.page),
       ),
     ),
   ];

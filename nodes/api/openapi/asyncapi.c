@@ -256,7 +256,7 @@ static void get_asyncapi(struct api_request *req)
         json_decref(root);
         return;
     }
-    api_reply_large(req, root, "");
+    api_reply_document(req, root);
 }
 
 const struct endpoint api_asyncapi[] = {

@@ -4,14 +4,15 @@
 #include <string.h>
 
 #include "nodes/api/openapi/descriptions.h"
+#include "nodes/api/openapi/headers.h"
 #include "nodes/api/openapi/ignored_fields.h"
+#include "nodes/api/openapi/operations.h"
+#include "nodes/api/openapi/responses.h"
+#include "nodes/api/openapi/security.h"
 #include "nodes/api/openapi/shape.h"
 #include "nodes/api/request.h"
 #include "nodes/api/slices.h"
 #include "nodes/runtime/json/build.h"
-
-#define JSON_TYPE "application/json"
-#define RESPONSES "#/components/responses/"
 
 struct description {
     const struct role *const *roles;
@@ -68,24 +69,27 @@ static json_t *body_schema(const struct field *fields)
                        JSON_TAKE("required", required));
 }
 
+static json_t *request_body(const char *type, json_t *media, bool is_required)
+{
+    return JSON_OBJECT(JSON_FLAG("required", is_required),
+                       JSON_TAKE("content", JSON_OBJECT(JSON_TAKE(type, media))));
+}
+
 static json_t *put_request(const struct endpoint *e, json_t *operation, json_t **parameters)
 {
     if (endpoint_takes_json(e)) {
-        operation = json_with_field(
-            operation, "requestBody",
-            JSON_OBJECT(JSON_TAKE(
-                "content",
-                JSON_OBJECT(JSON_TAKE(JSON_TYPE,
-                                      JSON_OBJECT(JSON_TAKE("schema", body_schema(e->takes))))))));
-        return operation;
+        json_t *schema = body_schema(e->takes);
+        const bool is_required = json_array_size(json_object_get(schema, "required")) > 0;
+        json_t *media = JSON_OBJECT(JSON_TAKE("schema", schema));
+        return json_with_field(operation, "requestBody",
+                               request_body(JSON_TYPE, media, is_required));
     }
     FIELD_FOREACH(f, e->takes)
     {
         if (f->type == FIELD_FILE) {
-            operation = json_with_field(
-                operation, "requestBody",
-                JSON_OBJECT(
-                    JSON_TAKE("content", JSON_OBJECT(JSON_TAKE(f->media_type, json_object())))));
+            json_t *media = media_of_file(f->media_type, strlen(f->media_type));
+            operation =
+                json_with_field(operation, "requestBody", request_body(f->media_type, media, true));
         } else if (!f->is_hidden) {
             *parameters = put_parameter(*parameters, f, "query");
         }
@@ -93,54 +97,27 @@ static json_t *put_request(const struct endpoint *e, json_t *operation, json_t *
     return operation;
 }
 
-/* One of the answers of `returns`. */
-static json_t *put_response(struct shape_reader *r, json_t *responses)
+/* Takes over `parameters`. A row that operations.c lacks gets no id and no tag, which tools/docs
+ * and a test report. */
+static json_t *operation_json(const struct endpoint *e, json_t *parameters, struct description *d)
 {
-    char status[] = "200";
-    if (strspn(r->at, "0123456789") == strlen(status)) {
-        memcpy(status, r->at, sizeof(status) - 1);
-        r->at += strspn(r->at, "0123456789 ");
-    }
-    responses = json_unless_failed(
-        responses,
-        json_object_update_missing_new(
-            responses,
-            JSON_OBJECT(JSON_TAKE(
-                status, JSON_OBJECT(JSON_TAKE("description", json_sprintf("status %s", status)),
-                                    JSON_TAKE("content", json_object()))))));
-    json_t *content = json_object_get(json_object_get(responses, status), "content");
-    size_t len = strcspn(r->at, ";");
-    if (memchr(r->at, '/', len) != NULL) {
-        responses =
-            json_unless_failed(responses, json_object_setn_new(content, r->at, len, json_object()));
-        r->at += len;
-    } else if (len > 0) {
-        responses = json_unless_failed(
-            responses, json_object_set_new(content, JSON_TYPE,
-                                           JSON_OBJECT(JSON_TAKE("schema", shape_read(r)))));
-    }
-    return responses;
-}
+    static const struct operation unlisted = {0};
+    const struct subject *subject = NULL;
+    const struct operation *listed = operation_find(e, &subject);
+    const struct operation *o = listed != NULL ? listed : &unlisted;
+    json_t *operation = JSON_OBJECT(
+        JSON_TEXT_IF_ANY("operationId", o->id),
+        JSON_WHEN(subject != NULL, JSON_TAKE("tags", JSON_LIST(JSON_TEXT(NULL, subject->tag)))),
+        JSON_TEXT("summary", e->about));
+    operation = json_with_fields(operation, security_of(e, o->callers));
+    operation = put_request(e, operation, &parameters);
+    parameters = json_with_elements(parameters, headers_of_request(e, o));
+    operation = json_with_field(operation, "parameters", parameters);
 
-static json_t *responses_of(const struct endpoint *e, struct description *d)
-{
     struct shape_reader r = {.at = e->returns, .schemas = d->definitions.schemas};
-    json_t *responses = json_object();
-    do {
-        responses = put_response(&r, responses);
-    } while (shape_accept(&r, "; "));
+    operation = json_with_field(operation, "responses", responses_of(e, o, &r));
     d->failed = d->failed || r.failed || *r.at != '\0';
-    if (strcmp(e->method, "GET") == 0) {
-        responses = json_with_fields(
-            responses,
-            JSON_OBJECT(JSON_TAKE("206", JSON_OBJECT(JSON_TEXT("$ref", RESPONSES "Range"))),
-                        JSON_TAKE("304", JSON_OBJECT(JSON_TEXT("$ref", RESPONSES "Unchanged")))));
-    }
-    responses = json_with_fields(
-        responses,
-        JSON_OBJECT(JSON_TAKE("308", JSON_OBJECT(JSON_TEXT("$ref", RESPONSES "Https"))),
-                    JSON_TAKE("default", JSON_OBJECT(JSON_TEXT("$ref", RESPONSES "Error")))));
-    return responses;
+    return operation;
 }
 
 static void put_endpoint(const struct endpoint *e, struct description *d)
@@ -148,27 +125,11 @@ static void put_endpoint(const struct endpoint *e, struct description *d)
     json_t *paths = json_object_get(d->root, "paths");
     char method[8] = "";
     struct bytes path;
-    json_t *parameters = json_array();
     for (size_t i = 0; e->method[i] != '\0' && i < sizeof(method) - 1; i++) {
         method[i] = (char)tolower((unsigned char)e->method[i]);
     }
     bytes_init(&path, 256);
-    parameters = put_path(e->path, &path, parameters);
-    json_t *operation =
-        JSON_OBJECT(JSON_TEXT("summary", e->about), JSON_TEXT("x-right", api_right_name(e->right)),
-                    JSON_TAKE("responses", responses_of(e, d)));
-    if (e->right != API_ANYONE) {
-        operation = json_with_field(operation, "x-pass", json_boolean(endpoint_takes_pass(e)));
-    }
-    operation = put_request(e, operation, &parameters);
-    operation = json_with_field(operation, "parameters", parameters);
-    operation = json_with_field(
-        operation, "security",
-        e->right == API_ANYONE
-            ? json_array()
-            : JSON_LIST(JSON_TAKE(NULL, JSON_OBJECT(JSON_TAKE("session", json_array()))),
-                        JSON_TAKE(NULL, JSON_OBJECT(JSON_TAKE("token", json_array()))),
-                        JSON_TAKE(NULL, JSON_OBJECT(JSON_TAKE("secret", json_array())))));
+    json_t *operation = operation_json(e, put_path(e->path, &path, json_array()), d);
     json_t *known = json_object_getn(paths, (const char *)path.data, path.len);
     json_t *item =
         json_with_field(known != NULL ? json_incref(known) : json_object(), method, operation);
@@ -193,42 +154,37 @@ static const struct endpoint *row_at(const struct role *const *roles, size_t num
     return NULL;
 }
 
-static json_t *common_responses(void)
+static json_t *tags_json(void)
 {
-    json_t *error = JSON_OBJECT(
-        JSON_TEXT("description", "the reason, for programs and for people"),
-        JSON_TAKE(
-            "content",
-            JSON_OBJECT(JSON_TAKE("text/plain", json_object()),
-                        JSON_TAKE(JSON_TYPE,
-                                  JSON_OBJECT(JSON_TAKE(
-                                      "schema", JSON_OBJECT(JSON_TEXT(
-                                                    "$ref", "#/components/schemas/Failure"))))))));
-    json_t *range = JSON_OBJECT(JSON_TEXT("description", "the bytes that Range names"),
-                                JSON_TAKE("content", JSON_OBJECT(JSON_TAKE("*/*", json_object()))));
+    json_t *tags = json_array();
+    for (const struct subject *s = openapi_subjects; s->tag != NULL; s++) {
+        tags = json_with_element(tags, JSON_OBJECT(JSON_TEXT("name", s->tag),
+                                                   JSON_TEXT("x-displayName", s->title),
+                                                   JSON_TEXT("description", s->about)));
+    }
+    return tags;
+}
+
+static json_t *info_json(void)
+{
     return JSON_OBJECT(
-        JSON_TAKE("Error", error), JSON_TAKE("Range", range),
-        JSON_TAKE("Unchanged",
-                  JSON_OBJECT(JSON_TEXT("description", "If-None-Match names this answer"))),
-        JSON_TAKE("Https", JSON_OBJECT(JSON_TEXT("description", "the same address with HTTPS"))));
+        JSON_TEXT("title", "Weir"), JSON_TEXT("version", "1"),
+        JSON_TEXT("description", "The HTTP API of a Weir site. People can browse it at `/-/api`."),
+        JSON_TAKE("license", JSON_OBJECT(JSON_TEXT("name", "Apache License 2.0"),
+                                         JSON_TEXT("identifier", "Apache-2.0"))));
 }
 
 /* The caller frees `root`. */
 static struct description description_begin(const struct role *const *roles)
 {
     json_t *schemas = json_object();
-    json_t *schemes = JSON_OBJECT(
-        JSON_TAKE("secret", JSON_OBJECT(JSON_TEXT("type", "apiKey"), JSON_TEXT("in", "header"),
-                                        JSON_TEXT("name", "X-Weir-Secret"))),
-        JSON_TAKE("session", JSON_OBJECT(JSON_TEXT("type", "apiKey"), JSON_TEXT("in", "cookie"),
-                                         JSON_TEXT("name", NODE_COOKIE))),
-        JSON_TAKE("token", JSON_OBJECT(JSON_TEXT("type", "http"), JSON_TEXT("scheme", "bearer"))));
+    json_t *server = JSON_OBJECT(JSON_TEXT("url", "/"), JSON_TEXT("description", "This site."));
     json_t *root = JSON_OBJECT(
-        JSON_TEXT("openapi", "3.1.0"),
-        JSON_TAKE("info", JSON_OBJECT(JSON_TEXT("title", "Weir"), JSON_TEXT("version", "1"))),
+        JSON_TEXT("openapi", "3.1.0"), JSON_TAKE("info", info_json()),
+        JSON_TAKE("servers", JSON_LIST(JSON_TAKE(NULL, server))), JSON_TAKE("tags", tags_json()),
         JSON_TAKE("paths", json_object()),
-        JSON_TAKE("components", JSON_OBJECT(JSON_TAKE("securitySchemes", schemes),
-                                            JSON_TAKE("responses", common_responses()),
+        JSON_TAKE("components", JSON_OBJECT(JSON_TAKE("securitySchemes", security_schemes()),
+                                            JSON_TAKE("responses", responses_shared()),
                                             JSON_TAKE("schemas", schemas))));
     return (struct description){.roles = roles,
                                 .root = root,
@@ -282,7 +238,7 @@ static void get_openapi(struct api_request *req)
     d.failed = d.failed || req->answered || !descriptions_add(d.root, api_glossary, req) ||
                !openapi_describe_ignored_fields(d.root);
     if (!req->answered) {
-        api_reply_large(req, d.failed ? NULL : json_incref(d.root), "");
+        api_reply_document(req, d.failed ? NULL : json_incref(d.root));
     }
 }
 

@@ -44,11 +44,15 @@ export class Description {
   }
 
   #compare({ responses }, { status, type, text }) {
+    // A range of JSON has no schema. Only GET has the response 304.
+    if (status === 206 && responses[304] && !responses[206]) return [];
     const response = responses[status] ?? (status >= 400 && responses.default);
     if (!response) return ['is not described'];
-    const { content = {} } = this.common[response.$ref] ?? response;
+    // Without `Accept: application/json`, each route's errors may be text.
+    const { content = {} } =
+      this.common[response.$ref?.replace(/^Error$/, 'ErrorOrText')] ?? response;
     const mayBeEmpty = status >= 300 || Object.keys(content).length === 0;
-    if (content['*/*'] || (text === '' && mayBeEmpty)) return [];
+    if (text === '' && mayBeEmpty) return [];
     const media = type?.split(';')[0];
     if (!content[media]) return [`has the type ${media}`];
     if (media !== JSON_TYPE) return [];

@@ -128,6 +128,7 @@ function contractOf({ parameters, requestBody, security, 'x-right': right }) {
   const demands = [];
   for (const { name, in: place, schema, required } of parameters) {
     offers.push(`${place} ${name}: ${schema.type}`);
+    if (name === 'X-Weir-Secret') offers.push('secret'); // the releases call it a scheme
     if (required) demands.push(`${place} ${name}`);
   }
   for (const [type, { schema = {} }] of Object.entries(requestBody?.content ?? {})) {
@@ -158,15 +159,28 @@ function withRealType(offer) {
   return offer;
 }
 
+// The releases enforce these rules too, but don't describe them.
+const UNDESCRIBED_DEMANDS = {
+  'POST /api/unsubscribe': ['query code'],
+  'POST /api/payments/stripe': ['header Stripe-Signature'],
+  'POST /api/channels/{name}/uploads': ['header Tus-Resumable', 'header Upload-Length'],
+  'PATCH /api/channels/{name}/uploads/{id}': ['header Tus-Resumable', 'header Upload-Offset'],
+};
+const ONLY_WITH_SECRET = [
+  'POST /api/admin/restore',
+  'GET /api/admin/restore/payments',
+  'POST /api/admin/restore/payments',
+];
+
 check('routes keep their rights, parameters and members, and demand no new ones', async () => {
   const present = operationsOf(await node.json('/api/openapi.json'));
   const broken = [];
   for (const [route, operation] of operationsOf(released.openapi)) {
     assert.ok(present.has(route), route);
     const [then, now] = [contractOf(operation), contractOf(present.get(route))];
+    then.demands.push(...(UNDESCRIBED_DEMANDS[route] ?? []));
+    if (ONLY_WITH_SECRET.includes(route)) now.offers.push('session', 'token');
     const lost = then.offers.map(withRealType).filter((offer) => !now.offers.includes(offer));
-    // The releases need it too, but don't describe it.
-    if (route === 'POST /api/unsubscribe') then.demands.push('query code');
     const added = now.demands.filter((demand) => !then.demands.includes(demand));
     broken.push(
       ...lost.map((what) => `${route} lacks ${what}`),
