@@ -46,7 +46,7 @@ import { loadTexts, t } from './text';
 
 const BARE = new Set(['embed', 'dock', 'alerts', 'login', 'signup', 'join', 'reset', 'verify']);
 const OFF_SITE = new Set(['embed', 'alerts']);
-const WITH_FOOTER = new Set(['home', 'channels', 'category', 'search', 'account', 'page']);
+const WITH_FOOTER = new Set(['home', 'channels', 'category', 'search', 'account', 'page', 'api']);
 const WITH_SIDE_BAR = new Set(['admin', 'go-live']);
 const PREPARE_MS = 2000; // after the first picture
 

@@ -50,6 +50,8 @@ const SCREENS = {
     ['home', '/', '.site-welcome'],
     ['terms', '/-/page/terms', 'table'],
     ['found', '/-/search?q=mara', 'main a[href="/mara"]'],
+    ['api', '/-/api', '.directory li'],
+    ['api-operation', '/-/api/chat/banUser', '.example'],
     ['signup', '/-/signup', '.site-consent'],
     ['join', '/-/join', '.note.warn'],
     ['password', '/layla', 'input[type=password]'],

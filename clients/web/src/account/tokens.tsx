@@ -94,7 +94,9 @@ export function Tokens() {
     <div class="stack wide-gap">
       <p class="note">
         <Icon name="info" />
-        <span>{t.tokensText}</span>
+        <span>
+          {t.tokensText} <a href="/-/api">{t.apiTitle}</a>
+        </span>
       </p>
       <div class="box">
         <div class="head">

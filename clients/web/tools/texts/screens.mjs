@@ -7,7 +7,7 @@ const SOURCES = fileURLToPath(new URL('../../src', import.meta.url));
 const IMPORT = /(?:from |import ?\(?)'(\.[^']*)'/g;
 const TEXT = /\bt\s*\.(\w+)/g;
 /** For the screens on which people watch, the texts are not worth another request. */
-const WITH_OWN_TEXTS = /^(account|admin|go-live|join|login|moderate|reset|setup|signup)$/;
+const WITH_OWN_TEXTS = /^(account|admin|api|go-live|join|login|moderate|reset|setup|signup)$/;
 const STUDIO = join(SOURCES, 'golive/tabs.tsx');
 const WITH_TEXTS = /withTexts\('\w+', import\('([^']+)'\)\)/g;
 /** The studio's pages that load their own texts, as screens do: by the name of their file. */
