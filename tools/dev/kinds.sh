@@ -199,6 +199,7 @@ needs_e2e_surroundings() {
     for flag in ${FLAGS_OF[$name]:+${FLAGS_OF[$name]//,/ }}; do
         case $flag in
         webkit | players) needs_packages "$flag" ;;
+        generators) needs generators ;;
         package) needs_packages package && needs package ;;
         archive) needs_packages package archive roots && needs archive ;;
         image) needs_packages package image container && needs image ;;

@@ -3,7 +3,7 @@
 
 PLAN=tests/plan.txt
 RELEASE_FLAGS=$(IFS='|' && echo "${!RELEASE_OF_FLAG[*]}") # each builds a release from git
-KNOWN_FLAGS="alone|idle|away|$RELEASE_FLAGS|package|archive|image|tidy|webkit|players"
+KNOWN_FLAGS="alone|idle|away|$RELEASE_FLAGS|package|archive|image|tidy|webkit|players|generators"
 AWAY_PERCENT_MIN=10 # of the end-to-end files
 
 SHARES=() # without the gate

@@ -6,7 +6,7 @@
 # tests wait for that lock too.
 # shellcheck disable=SC2034 # for schedule.sh
 STEP_LANES=(
-    'web_modules lint_modules e2e_modules page'
+    'web_modules lint_modules e2e_modules page generators'
     "program jepsen faults tidy package archive image units ${!RELEASE_OF_FLAG[*]}
         sanitized tsan fuzzers"
 )
@@ -74,6 +74,7 @@ run_prepare() {
     web_modules) npm_ready clients/web ;;
     lint_modules) npm_ready tools/lint ;;
     e2e_modules) npm_ready tests/e2e ;;
+    generators) npm_ready tests/e2e/api/generators ;;
     page) build_page ;;
     program) prepare_program ;;
     jepsen) build_jepsen ;;

@@ -1,0 +1,3 @@
+extends:
+  - recommended
+telemetry: 'off'
