@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "net/json/text.h"
 #include "nodes/chat/link/remote.h"
 #include "views/receipts/receipts.h"
 
@@ -37,7 +38,7 @@ Weir__RequestMark *repeat_mark(struct conn *c, const struct request *r, Weir__Re
         !views_support(c->chat->views, topic, r->room, RECEIPT_RULES)) {
         return NULL;
     }
-    char *request = json_dumps(r->json, JSON_COMPACT | JSON_SORT_KEYS);
+    char *request = json_to_text(r->json, JSON_COMPACT | JSON_SORT_KEYS);
     if (request == NULL) {
         return NULL;
     }
