@@ -9,6 +9,7 @@
 #include "base/backoff.h"
 #include "base/text/strbuf.h"
 #include "base/text/url.h"
+#include "net/transfer/effect.h"
 #include "net/transfer/thread.h"
 
 #define BODY_MAX       (1u << 20)
@@ -241,11 +242,15 @@ static bool only_reads(const struct transfer *t)
            t->recipients == NULL;
 }
 
+bool transfer_may_change(const struct transfer *t)
+{
+    return !t->changes_nothing && !only_reads(t);
+}
+
 static bool is_held(const struct transfer *t)
 {
     const struct transfers *all = t->lane->transfers;
-    return all->holds != NULL && !t->changes_nothing && !only_reads(t) &&
-           all->holds(all->holds_data);
+    return all->holds != NULL && transfer_may_change(t) && all->holds(all->holds_data);
 }
 
 static int admit(struct transfer *t)

@@ -14,6 +14,7 @@
 #include "net/http/api_errors.h"
 #include "net/http/caching.h"
 #include "net/http/digits.h"
+#include "net/http/hold.h"
 #include "net/http/http2.h"
 #include "net/http/in_place.h"
 #include "net/http/internal.h"
@@ -51,6 +52,9 @@ struct http_exchange *exchange_new(struct http_conn *conn, const void *head, siz
 void exchange_abort(struct http_exchange *ex)
 {
     ex->conn = NULL;
+    if (ex->hold != NULL) {
+        return;
+    }
     if (ex->abort_cb != NULL) {
         ex->abort_cb(ex->abort_data, ex);
     }
@@ -154,9 +158,13 @@ struct http_body *http_request_take_body(struct http_exchange *ex)
 
 const char *http_peer(const struct http_exchange *ex)
 {
-    return ex->client != NULL ? ex->client
-           : ex->conn != NULL ? env_stream_peer(ex->conn->stream)
-                              : "gone";
+    if (ex->client != NULL) {
+        return ex->client;
+    }
+    if (ex->conn != NULL) {
+        return env_stream_peer(ex->conn->stream);
+    }
+    return ex->hold != NULL ? ex->hold->peer : "gone";
 }
 
 static const char *find_https_site(const struct http_server *server, const char *host)
@@ -188,6 +196,9 @@ static bool is_for_https_site(const struct http_exchange *ex)
 
 bool http_is_secure(const struct http_exchange *ex)
 {
+    if (ex->hold != NULL) {
+        return ex->hold->is_secure;
+    }
     bool believed = ex->relayed || (ex->conn != NULL && ex->conn->proxy);
     const char *proto = ex->relayed ? http_head_field(&ex->head, HTTP_RELAYED_PROTO) : NULL;
     if (proto == NULL && believed) {
@@ -391,6 +402,7 @@ static const char *http_reason(int status)
         {416, "Range Not Satisfiable"},
         {417, "Expectation Failed"},
         {421, "Misdirected Request"},
+        {422, "Unprocessable Content"},
         {426, "Upgrade Required"},
         {429, "Too Many Requests"},
         {431, "Request Header Fields Too Large"},
@@ -619,7 +631,7 @@ static void add_success_lines(const struct http_exchange *ex, struct http_answer
     }
 }
 
-void exchange_answer(struct http_exchange *ex, const struct http_answer *a)
+static void complete_answer(struct http_exchange *ex, const struct http_answer *a)
 {
     if (ex->piece_of != NULL) {
         pieces_answer(ex, a);
@@ -643,6 +655,20 @@ void exchange_answer(struct http_exchange *ex, const struct http_answer *a)
     send_answer(ex, &completed);
     bytes_close(&more_room);
     bytes_close(&tus_room);
+    bytes_close(&room);
+}
+
+void exchange_answer(struct http_exchange *ex, const struct http_answer *a)
+{
+    if (ex->hold != NULL) {
+        hold_take_answer(ex, a);
+        return;
+    }
+    struct http_answer extended = *a;
+    struct bytes room;
+    bytes_init(&room, (size_t)4 * HTTP_HEAD_MAX);
+    extended.headers = hold_complete_headers(ex, a->headers, &room);
+    complete_answer(ex, &extended);
     bytes_close(&room);
 }
 

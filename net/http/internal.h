@@ -38,6 +38,7 @@ struct route {
 
 struct http2;
 struct http2_stream;
+struct http_hold;
 struct http_pieces;
 
 /* A slow reader is normal for an answer of this size. */
@@ -147,7 +148,9 @@ struct http_exchange {
     char *client; /* address behind a proxy, as in env_stream_peer; NULL: the connection's */
     void (*abort_cb)(void *data, struct http_exchange *ex);
     void *abort_data;
-    struct env_defer start; /* scheduled: no handler has it yet (conn.c) */
+    struct http_hold *hold;   /* net/http/hold.h; NULL: none */
+    const char *added_header; /* the same */
+    struct env_defer start;   /* scheduled: no handler has it yet (conn.c) */
     unsigned n_deferrals;
     struct bytes body;
     size_t body_from;     /* bytes of padding at the start of `body`; 0: not aligned */
@@ -248,6 +251,12 @@ const struct http_route *route_find(const struct http_server *server, const stru
 void exchange_answer_early(struct http_exchange *ex, const struct route_answer *a);
 /* Passes a complete request to its handler. */
 void exchange_dispatch(struct http_exchange *ex);
+
+/* hold.c */
+void hold_take_answer(struct http_exchange *ex, const struct http_answer *answer);
+/* Returns `headers` with the line of http_add_header, which may be in `room`. */
+const char *hold_complete_headers(const struct http_exchange *ex, const char *headers,
+                                  struct bytes *room);
 
 /* relayed.c */
 /* True when the gate must get the request at once, before its body is read or its route is asked. */

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/text/strbuf.h"
+#include "nodes/api/idempotency/once.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/reason.h"
 #include "nodes/api/request.h"
@@ -196,6 +197,16 @@ static void note_ignored(struct api_request *req)
     }
 }
 
+static void check_and_run(struct api_request *req)
+{
+    api_run(req, check_channel_state);
+    api_run(req, require_watcher);
+    api_run(req, api_limit_endpoint);
+    api_run(req, shared_bans_ask);
+    api_run(req, staff_check_reason);
+    api_run(req, run_handler);
+}
+
 static void run_endpoint(struct api_request *req)
 {
     const struct endpoint *e = req->endpoint;
@@ -210,12 +221,7 @@ static void run_endpoint(struct api_request *req)
         api_await_rules(req);
     }
     api_run(req, require_private);
-    api_run(req, check_channel_state);
-    api_run(req, require_watcher);
-    api_run(req, api_limit_endpoint);
-    api_run(req, shared_bans_ask);
-    api_run(req, staff_check_reason);
-    api_run(req, run_handler);
+    api_run_once(req, check_and_run);
 }
 
 static bool check_right(struct api_request *req)

@@ -203,6 +203,7 @@ void api_end_call(struct api_request *req, int status, struct http_body *body)
         reply.status = (uint32_t)status;
         reply.json = (ProtobufCBinaryData){.len = body->len, .data = body->data};
         reply.work_ns = req->work_ns;
+        reply.may_have_acted = req->may_have_stored || req->may_have_acted;
         call_reply(in, &reply.base);
     }
     http_body_unref(body);

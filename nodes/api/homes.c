@@ -47,6 +47,7 @@ static void note_reply(void *data, uint32_t index, int rc, const void *message)
     bool is_optional = s->use == USE_REACHABLE || s->use == USE_ONE_IF_REACHED;
     s->may_have_run |= rc == WEIR_EUNKNOWN;
     req->may_have_stored |= s->may_have_run;
+    req->may_have_acted |= rc == 0 && reply->may_have_acted;
     if (is_optional && (rc != 0 || reply->status == 503)) {
         req->is_incomplete |= s->use == USE_REACHABLE;
         return;

@@ -7,8 +7,11 @@
 #include "base/text/strbuf.h"
 #include "config/redact.h"
 #include "net/transfer.h"
+#include "net/transfer/effect.h"
 #include "nodes/api/request.h"
 #include "nodes/runtime/await.h"
+#include "nodes/runtime/calls/table.h"
+#include "proto/calls/api.pb-c.h"
 
 METRIC_STATIC_ARRAY(
     counter, payment_requests, "weir_payments_provider_requests_total",
@@ -81,6 +84,7 @@ bool api_fetch_with(struct api_request *req, struct transfer *t,
     struct fetch fetch = {req, inspect, data, ret_fetched};
     if (t != NULL) {
         t->data = &fetch;
+        req->may_have_acted |= transfer_may_change(t);
     }
     *ret_fetched = (struct api_fetched){.status = transfer_start(t, on_fetched)};
     if (ret_fetched->status == 0 && !api_wait(req)) {
@@ -96,10 +100,18 @@ bool api_fetch(struct api_request *req, struct transfer *t, struct api_fetched *
 
 /* --- Nodes --- */
 
+/* A step at a home reports by itself what it has done. */
+static void note_call(struct api_request *req, const ProtobufCMessage *request)
+{
+    req->may_have_acted |= request->descriptor != &weir__api_step_request__descriptor &&
+                           call_type_of(request->descriptor)->effect != CALL_READ;
+}
+
 bool api_call_with(struct api_request *req, const struct config_node *to,
                    const ProtobufCMessage *request, call_cb take, void *data)
 {
     if (api_may_wait(req)) {
+        note_call(req, request);
         api_has_waited(req, await_call(req->node, to, request, take, data), "call");
     }
     return api_await(req, "operations");
@@ -134,6 +146,7 @@ bool api_fanout(struct api_request *req, const ProtobufCMessage *request,
                 struct fanout_events events)
 {
     if (api_may_wait(req)) {
+        note_call(req, request);
         api_has_waited(req, await_fanout(req->node, request, events), "call");
     }
     return api_await(req, "operations");

@@ -6,6 +6,7 @@
 #include "base/address.h"
 #include "nodes/api/accounts/setup.h"
 #include "nodes/api/encoder_urls.h"
+#include "nodes/api/idempotency/once.h"
 #include "nodes/api/payments/payments.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/services/forwarding/forward.h"
@@ -90,6 +91,7 @@ static void get_site(struct api_request *req)
                     JSON_TAKE("servers", encoder_urls(req)),
                     JSON_WHEN(req->api->payments != NULL,
                               JSON_TAKE("payments", payments_json(req->api, NULL))),
+                    JSON_FLAG("idempotency_keys", api_honours_keys(req->views)),
                     JSON_FLAG("setup_used", setup_is_used(req->api)),
                     JSON_TAKE("settings", site_public_json(req->node)),
                     JSON_TEXT("streamers", policy_streamer_modes[policy_streamers(req->node)]),

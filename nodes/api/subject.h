@@ -20,10 +20,10 @@ struct api_subject {
 #define API_HOME_STEPS(...) ((const struct api_home_step *const[]){__VA_ARGS__, NULL})
 
 extern const struct api_subject api_subject_accounts, api_subject_bridge, api_subject_cluster,
-    api_subject_disks, api_subject_follows, api_subject_keys, api_subject_mail,
-    api_subject_moderation, api_subject_notify, api_subject_ownership, api_subject_payments,
-    api_subject_personal, api_subject_recordings, api_subject_requests, api_subject_schedule,
-    api_subject_search, api_subject_sso, api_subject_webhooks;
+    api_subject_disks, api_subject_follows, api_subject_idempotency, api_subject_keys,
+    api_subject_mail, api_subject_moderation, api_subject_notify, api_subject_ownership,
+    api_subject_payments, api_subject_personal, api_subject_recordings, api_subject_requests,
+    api_subject_schedule, api_subject_search, api_subject_sso, api_subject_webhooks;
 extern const struct api_subject *const api_subjects[]; /* ends with NULL */
 
 /* `it` points to each element of that list of each subject. */

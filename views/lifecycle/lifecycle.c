@@ -9,6 +9,7 @@
 #include "proto/lifecycle.pb-c.h"
 #include "views/captions/priv.h"
 #include "views/follows/priv.h"
+#include "views/idempotency/attempts.h"
 #include "views/ladder/priv.h"
 #include "views/limits/reservations.h"
 #include "views/origin/priv.h"
@@ -77,6 +78,8 @@ static int fold_reservation(struct lifecycle_fold *f, const Weir__Reservation *m
     X(POSITIONS_CLEAR, 16, positions_fold_clear, RESTORE_KEEP, EVENT_NONE, VIDEO_NONE)             \
     X(HISTORY_CHOICE, 16, positions_fold_choice, RESTORE_KEEP, EVENT_NONE, VIDEO_NONE)             \
     X(POSITION_DELETE, 15, positions_fold_delete, RESTORE_KEEP, EVENT_NONE, VIDEO_NONE)            \
+    X(ATTEMPT_CLAIM, 16, attempts_fold_claim, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)                \
+    X(ATTEMPT_END, 16, attempts_fold_end, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)                    \
     /* The room has the event of a follow. After a restore, tasks repeat what was undone. */       \
     X(FOLLOW_CHANGE, 13, follows_fold_change, RESTORE_SPECIAL, EVENT_NONE, VIDEO_NONE)             \
     X(FOLLOWER_CHANGE, 13, follows_fold_follower, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)            \

@@ -4,6 +4,7 @@
 #include "views/captions/tables.h"
 #include "views/effects.h"
 #include "views/follows/tables.h"
+#include "views/idempotency/attempts.h"
 #include "views/lifecycle/priv.h"
 #include "views/limits/tables.h"
 #include "views/origin/tables.h"
@@ -162,5 +163,7 @@ const struct view_table *const lifecycle_tables[] = {
     &effect_actors,
     &watch_choices,
     &broadcast_pending,
+    &attempt_keys,
+    &attempt_claims,
     NULL,
 };

@@ -394,6 +394,7 @@ static bool attempt(struct api_request *req, struct manual *m)
     m->req = req;
     transfer->data = m;
     transfer->queue_ms = QUEUE_MS;
+    req->may_have_acted = true;
     if (api_check(req, transfer_start(transfer, on_attempted), "webhook") && !api_wait(req)) {
         transfer_cancel(transfer);
     }

@@ -8,6 +8,7 @@ weir_test(http_networks SOURCES http/test_networks.c DEPS net base)
 weir_test(http_budget SOURCES http/test_budget.c DEPS net base)
 weir_test(http_select SOURCES http/test_select.c DEPS net base)
 weir_test(http_caching SOURCES http/test_caching.c DEPS net base PKGS libuv)
+weir_test(http_hold SOURCES http/test_hold.c DEPS net base PKGS libuv)
 weir_test(http_entity SOURCES http/test_entity.c DEPS net base PKGS libuv zlib)
 # The same tests over encrypted sockets: that is how nodes speak HTTP to one another.
 weir_test(http_tls SOURCES http/test_http.c DEPS net base PKGS libuv

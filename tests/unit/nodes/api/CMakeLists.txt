@@ -33,6 +33,10 @@ target_include_directories(test_reserved_names PRIVATE ${PROJECT_SOURCE_DIR})
 weir_test(user_list SOURCES test_user_list.c DEPS nodes/api views clients/log proto log config base)
 weir_fuzz(user_list SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/text/user_list.c
   DEPS nodes/api views clients/log proto log config base)
+weir_test(idempotency SOURCES test_idempotency.c
+  DEPS nodes/api views clients/log proto log config base)
+weir_fuzz(idempotency SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/text/idempotency.c
+  DEPS nodes/api views clients/log proto log config base)
 weir_test(owned SOURCES accounts/test_owned.c accounts/erasure_cases.c accounts/script.c
   api_node.c ../../views/fake_log.c ../../views/feed.c
   DEPS nodes/api nodes/shared nodes/homes views net store media clients/log proto log config base
