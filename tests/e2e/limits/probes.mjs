@@ -74,7 +74,10 @@ function headerProbes(route, name) {
     request.headers[name] = headerValue(name, size, valid);
   };
   const needsHttp1 = OF_HTTP1.test(name);
-  const isDecisive = DECISIVE.test(name) || (OF_TUS.test(name) && route.path.includes('/uploads'));
+  const isDecisive =
+    DECISIVE.test(name) ||
+    (OF_TUS.test(name) && route.path.includes('/uploads')) ||
+    (name === 'idempotency-key' && route.method !== 'GET');
   let expected = needsHttp1 || isDecisive ? 'handled' : 'accepted';
   if (name === 'transfer-encoding') expected = 501; // RFC 9112, section 6.1
   const more = {

@@ -10,6 +10,12 @@ weir_test(api_barrier SOURCES test_barrier.c api_node.c ../../views/fake_log.c .
   LIBS -Wl,--wrap=weir_topic,--wrap=weir_produce,--wrap=weir_offsets,--wrap=weir_consume
     -Wl,--wrap=weir_consumer_close,--wrap=weir_consumer_pause,--wrap=views_catch_up_partition
     -Wl,--wrap=client_binding,--wrap=weir_client_no_majority_ns)
+weir_test(api_once SOURCES test_once.c api_node.c ../../views/fake_log.c ../../views/feed.c
+  DEPS nodes/api nodes/shared nodes/homes views net store media clients/log proto log config base
+  PKGS jansson libuv
+  LIBS -Wl,--wrap=weir_topic,--wrap=weir_produce,--wrap=weir_offsets,--wrap=weir_consume
+    -Wl,--wrap=weir_consumer_close,--wrap=weir_consumer_pause,--wrap=views_submit_message
+    -Wl,--wrap=client_binding,--wrap=weir_client_no_majority_ns,--wrap=http_add_header)
 weir_test(oidc_token SOURCES accounts/test_oidc_token.c
   DEPS nodes/api nodes/shared views net store media clients/log proto log config base
   PKGS jansson libsodium)
