@@ -9,6 +9,7 @@
 #include "net/json/text.h"
 #include "nodes/site/secrets/keyring.h"
 #include "nodes/site/secrets/pass.h"
+#include "views/accounts/private_complete.h"
 
 #define DIGEST_SIZE 32
 #define TARGET_MAX  8192 /* the longest request line */

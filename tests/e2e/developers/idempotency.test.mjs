@@ -21,7 +21,8 @@ const newToken = async (user, scopes) =>
 before(async () => {
   await once(receiver.listen(0, '127.0.0.1'), 'listening');
   const host = `127.0.0.1:${receiver.address().port}`;
-  cluster = await Cluster.start(`${SMALL}${UNCHECKED}\nwebhooks.hosts = ${host}`);
+  const config = [SMALL, UNCHECKED, 'accounts.signup = open', `webhooks.hosts = ${host}`];
+  cluster = await Cluster.start(config.join('\n'));
   relay = await Relay.start(cluster);
   await cluster.channel('alice');
   alice = await newToken('alice', ['channel', 'account']);
@@ -120,6 +121,25 @@ test('a key belongs to one user, one token and one request', async () => {
   const ofBob = change('POST', '/api/me/tokens', {}, await newToken('bob', ['account']));
   assert.equal((await send(n2, { ...ofBob, key: request.key })).keyStatus, 'stored');
   assert.equal((await send(n2, change('POST', '/api/verify', { code: 'a' }))).keyStatus, 'ignored');
+});
+
+test('a pass repeats the request of its log-in from another origin', async () => {
+  const [n1, n2] = cluster.nodes;
+  const post = (path, body, headers) =>
+    fetch(n1.inner + path, {
+      method: 'POST',
+      headers: { origin: n1.inner, ...headers },
+      body: JSON.stringify(body),
+    });
+  const signup = await post('/api/signup', { name: 'erin', password: 'correct horse' });
+  const [cookie] = /weir_session=[^;]+/.exec(signup.headers.get('set-cookie'));
+  const { pass } = await (await post('/api/me/pass', {}, { cookie })).json();
+  await cluster.create('/api/admin/channels', { name: 'erin', owner: 'erin' });
+  const request = change('POST', '/api/channels/erin/collections', { title: 'Talks' }, pass);
+  const first = await post(request.path, request.body, { cookie, 'idempotency-key': request.key });
+  const repeat = await send(n2, request);
+  assert.deepEqual([repeat.keyStatus, repeat.text], ['replayed', await first.text()]);
+  assert.equal(repeat.headers.get('access-control-allow-origin'), '*');
 });
 
 test('an error that has stored nothing frees the key', async () => {
