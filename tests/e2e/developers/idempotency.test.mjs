@@ -15,8 +15,13 @@ const deliveries = []; // to the webhook's receiver, which responds when a test 
 const receiver = createServer((request, response) => deliveries.push(response));
 let cluster, relay, alice, webhook;
 
-const newToken = async (user, scopes) =>
-  (await cluster.create(`/api/admin/users/${user}/tokens`, { scopes })).token;
+/** Returns the token of the log-in, which has all scopes. */
+async function signUp(name) {
+  const [{ inner }] = cluster.nodes;
+  const body = JSON.stringify({ name, password: 'correct horse' });
+  const { headers } = await fetch(`${inner}/api/signup`, { method: 'POST', body });
+  return /weir_session=([^;]+)/.exec(headers.get('set-cookie'))[1];
+}
 
 before(async () => {
   await once(receiver.listen(0, '127.0.0.1'), 'listening');
@@ -24,8 +29,8 @@ before(async () => {
   const config = [SMALL, UNCHECKED, 'accounts.signup = open', `webhooks.hosts = ${host}`];
   cluster = await Cluster.start(config.join('\n'));
   relay = await Relay.start(cluster);
-  await cluster.channel('alice');
-  alice = await newToken('alice', ['channel', 'account']);
+  alice = await signUp('alice');
+  await cluster.create('/api/admin/channels', { name: 'alice', owner: 'alice' });
   const hook = await cluster.create(`${CHANNEL}/webhooks`, { url: `http://${host}/` });
   webhook = `${CHANNEL}/webhooks/${hook.id}`;
 });
@@ -109,7 +114,7 @@ test('a key belongs to one user, one token and one request', async () => {
   const same = { key: `"${request.key}"`, body: { description: 'All', title: 'Talks' } };
   assert.equal((await send(n2, { ...request, ...same })).text, first.text);
 
-  const token = await newToken('alice', ['channel']);
+  const { token } = await cluster.create('/api/admin/users/alice/tokens', { scopes: ['channel'] });
   for (const other of [{ body: { title: 'Other' } }, { path: `${COLLECTIONS}?a=1` }, { token }]) {
     const response = await send(n2, { ...request, ...other });
     assert.deepEqual(summaryOf(response), [422, 'key_reused', 'refused']);
@@ -117,8 +122,7 @@ test('a key belongs to one user, one token and one request', async () => {
   for (const key of ['""', '"open', 'a'.repeat(256), 'é']) {
     assert.deepEqual(summaryOf(await send(n2, { ...request, key })), [400, 'malformed', 'refused']);
   }
-  await cluster.user('bob');
-  const ofBob = change('POST', '/api/me/tokens', {}, await newToken('bob', ['account']));
+  const ofBob = change('POST', '/api/me/tokens', {}, await signUp('bob'));
   assert.equal((await send(n2, { ...ofBob, key: request.key })).keyStatus, 'stored');
   assert.equal((await send(n2, change('POST', '/api/verify', { code: 'a' }))).keyStatus, 'ignored');
 });
@@ -131,8 +135,7 @@ test('a pass repeats the request of its log-in from another origin', async () =>
       headers: { origin: n1.inner, ...headers },
       body: JSON.stringify(body),
     });
-  const signup = await post('/api/signup', { name: 'erin', password: 'correct horse' });
-  const [cookie] = /weir_session=[^;]+/.exec(signup.headers.get('set-cookie'));
+  const cookie = `weir_session=${await signUp('erin')}`;
   const { pass } = await (await post('/api/me/pass', {}, { cookie })).json();
   await cluster.create('/api/admin/channels', { name: 'erin', owner: 'erin' });
   const request = change('POST', '/api/channels/erin/collections', { title: 'Talks' }, pass);
@@ -152,19 +155,19 @@ test('an error that has stored nothing frees the key', async () => {
 test('a repeated PUT or DELETE does not undo a later change', async () => {
   const [n1, n2] = cluster.nodes;
   await cluster.user('carol');
-  const put = change('PUT', `${CHANNEL}/roles/carol`, { role: 'moderator' });
+  const put = change('PUT', `${CHANNEL}/bans/carol`, {});
   const remove = change('DELETE', put.path);
-  const hasRole = async () => {
-    const roles = { method: 'GET', path: `${CHANNEL}/roles`, token: alice };
-    return (await send(n2, roles)).text.includes('carol');
+  const isBanned = async () => {
+    const bans = { method: 'GET', path: `${CHANNEL}/bans`, token: alice };
+    return (await send(n1, bans)).text.includes('carol');
   };
   await sendToEnd(n1, put);
   await sendToEnd(n1, remove);
   assert.equal((await send(n2, put)).keyStatus, 'replayed');
-  assert.equal(await hasRole(), false);
+  assert.equal(await isBanned(), false);
   await sendToEnd(n1, { ...put, key: randomUUID() });
   assert.equal((await send(n2, remove)).keyStatus, 'replayed');
-  assert.equal(await hasRole(), true);
+  assert.equal(await isBanned(), true);
 });
 
 test('a request whose client has gone runs on, and its repeat gets the response', async () => {
@@ -231,9 +234,9 @@ test('a node that stops in the middle of a request stores its response', async (
 
 test('deleting an account erases its keys', async () => {
   const [n1] = cluster.nodes;
-  await cluster.user('dora');
-  await sendToEnd(n1, change('POST', '/api/me/tokens', {}, await newToken('dora', ['account'])));
-  const hasKeys = async () => (await cluster.run(n1, 'views', 'dump', 'attempt_*')).includes('dora');
+  await sendToEnd(n1, change('POST', '/api/me/tokens', {}, await signUp('dora')));
+  const hasKeys = async () =>
+    (await cluster.run(n1, 'views', 'dump', 'attempt_*')).includes('dora');
   assert.equal(await hasKeys(), true);
   await cluster.admin('DELETE', '/api/admin/users/dora', {});
   await until('the erasure', async () => !(await hasKeys()));

@@ -8,7 +8,7 @@ import { readRoutes } from '../limits/table.mjs';
 import { lookUp, needsSecret, REFUSALS, validRequest } from '../limits/valid.mjs';
 
 /** Their repeats fail the check of the token or the role. */
-const ENDS_ITS_RIGHT = /^(POST \/api\/logout|DELETE \/api\/me)$/;
+const ENDS_ITS_RIGHT = /^(POST \/api\/(logout|me\/password)|DELETE \/api\/me)$/;
 
 const site = new Site();
 before(() => site.start('test'));
@@ -24,7 +24,7 @@ async function checkRoute(route, way) {
   const repeat = await way.send(request);
   await scene.stream?.stop();
   const statuses = [first, repeat].map(({ headers }) => headers['idempotency-status']);
-  if (route.file === 'upload') {
+  if (route.name === 'PATCH /api/channels/NAME/uploads/ID') {
     assert.equal(statuses[0], 'ignored');
   } else if (first.status === lookUp(REFUSALS, route.name)) {
     assert.deepEqual(statuses, ['free', 'free']);
