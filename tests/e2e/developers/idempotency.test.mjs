@@ -235,8 +235,7 @@ test('a node that stops in the middle of a request stores its response', async (
 test('deleting an account erases its keys', async () => {
   const [n1] = cluster.nodes;
   await sendToEnd(n1, change('POST', '/api/me/tokens', {}, await signUp('dora')));
-  const hasKeys = async () =>
-    (await cluster.run(n1, 'views', 'dump', 'attempt_*')).includes('dora');
+  const hasKeys = async () => (await cluster.cli('views', 'dump', 'attempt_*')).includes('dora');
   assert.equal(await hasKeys(), true);
   await cluster.admin('DELETE', '/api/admin/users/dora', {});
   await until('the erasure', async () => !(await hasKeys()));
