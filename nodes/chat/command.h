@@ -109,6 +109,10 @@ bool request_delay(struct conn *c, const struct request *r, enum view_topic topi
 /* Sends the answer, or an error if `rc` is negative. */
 void request_answer(struct conn *c, const struct request *r, struct bytes *json, int rc);
 
+/* --- conn.c. The error `banned`. `wait_ms` is the rest of a timeout; 0: the ban is permanent. */
+void request_refuse_banned(struct conn *c, const struct request *r, const char *reason,
+                           int64_t wait_ms);
+
 /* --- join.c */
 void request_state(struct conn *c, struct request *r);
 

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/text/strbuf.h"
+#include "nodes/chat/command.h"
 #include "nodes/chat/irc/irc.h"
 #include "nodes/chat/link/forward.h"
 #include "nodes/chat/link/remote.h"
@@ -10,6 +11,8 @@
 #include "nodes/runtime/cookie.h"
 #include "nodes/runtime/json/out.h"
 #include "nodes/upstream/drain.h"
+
+#define ERROR_TEXT_SIZE 1024 /* more than the longest reason of a ban */
 
 #define REST_US       1000000
 #define CLOSE_RESTART 1012
@@ -263,12 +266,10 @@ void conn_answer(struct conn *c, struct bytes *json)
     bytes_close(json);
 }
 
-static void send_error(struct conn *c, const char *code, const char *nonce, int64_t wait_ms,
-                       const char *fmt, va_list args)
+static struct bytes error_begin(struct conn *c, const char *code, const char *nonce,
+                                int64_t wait_ms, const char *text)
 {
-    char text[1024]; /* more than the longest reason of a ban */
     struct bytes json = answer_begin("error", NULL, NULL);
-    (void)str_vshorten(text, sizeof(text), fmt, args);
     json_put_member(&json, "code", code);
     json_put_member(&json, "message", text);
     if (given_nonce(nonce) != NULL) {
@@ -279,6 +280,26 @@ static void send_error(struct conn *c, const char *code, const char *nonce, int6
         json_put_number(&json, "retry_ms", wait_ms);
     }
     metric_add(c->chat->refused, 1);
+    return json;
+}
+
+static void send_error(struct conn *c, const char *code, const char *nonce, int64_t wait_ms,
+                       const char *fmt, va_list args)
+{
+    char text[ERROR_TEXT_SIZE];
+    (void)str_vshorten(text, sizeof(text), fmt, args);
+    struct bytes json = error_begin(c, code, nonce, wait_ms, text);
+    conn_answer(c, &json);
+}
+
+void request_refuse_banned(struct conn *c, const struct request *r, const char *reason,
+                           int64_t wait_ms)
+{
+    char text[ERROR_TEXT_SIZE];
+    (void)str_shorten(text, sizeof(text), "you are banned from %s%s%s", r->room,
+                      reason[0] != '\0' ? ": " : "", reason);
+    struct bytes json = error_begin(c, "banned", r->nonce, wait_ms, text);
+    json_put_member(&json, "reason", reason);
     conn_answer(c, &json);
 }
 

@@ -35,6 +35,9 @@ static int put_quote(void *data, const struct chat_item *item)
     bool is_shown = item->deleted_by == NULL && !chat_author_is_hidden(e->views, item) &&
                     !is_for_other_audience(e, item);
     json_put_member(e->out, "text", is_shown ? chat_field(item->record, "text") : "");
+    if (is_shown) {
+        chat_json_put_details(e->out, item->record);
+    }
     return 1;
 }
 
@@ -130,6 +133,9 @@ static void put_review(const struct event *e, const Weir__ChatRecord *r)
 static void put_notice(const struct event *e, const Weir__ChatRecord *r)
 {
     put_text(e, r->notice->text);
+    if (e->item->deleted_by == NULL && r->notice->text[0] != '\0') {
+        chat_json_put_details(e->out, r);
+    }
     members_put(e->out, r->notice->gift ? "gift by" : "", &r->notice->base);
     members_put(e->out, r->notice->count ? "count index" : "", &r->notice->base);
 }

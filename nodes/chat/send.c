@@ -162,10 +162,8 @@ static bool passes(struct sending *s)
     /* Bans and slow mode end by the log's time: a clock behind it would prolong them. */
     if (forecast.verdict != VERDICT_OK && s->now_ms + CHAT_CLOCK_BEHIND_MS >= chat->log_ms) {
         if (chat_ban_of(chat->views, s->r->room, s->c->user, s->now_ms, &ban) == 0) {
-            conn_error_wait(s->c, "banned", s->r->nonce,
-                            ban.until_ms == 0 ? 0 : ban.until_ms - s->now_ms,
-                            "you are banned from %s%s%s", s->r->room,
-                            ban.reason[0] != '\0' ? ": " : "", ban.reason);
+            request_refuse_banned(s->c, s->r, ban.reason,
+                                  ban.until_ms == 0 ? 0 : ban.until_ms - s->now_ms);
         } else {
             request_refuse(s->c, s->r, forecast.verdict, forecast.detail);
         }

@@ -93,6 +93,7 @@ int chat_blank(struct chat_fold *f, const struct chat_item *item)
     } else if (r.body_case == CHAT_BODY(NOTICE)) {
         notice = *r.notice;
         notice.text = message_text("");
+        notice.tip = NULL;
         r.notice = &notice;
     }
     blank.flags &= (uint8_t)~CHAT_DIGESTED;

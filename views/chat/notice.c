@@ -23,6 +23,14 @@ static bool notice_valid(const Weir__ChatNotice *n)
            n->tier <= CHAT_TIER_MAX && text_valid_within(n->text, CHAT_NOTICE_TEXT_MAX);
 }
 
+static bool details_valid(const Weir__ChatNotice *n)
+{
+    const Weir__ChatTip *tip = n->tip;
+    return text_is_word(n->cause, 0, CHAT_KIND_MAX) &&
+           (tip == NULL || (tip->minor >= 0 && text_is_word(tip->currency, 3, 3) &&
+                            text_valid_within(tip->message, CHAT_NOTICE_TEXT_MAX)));
+}
+
 static void set_badge(const struct chat_fold *f, const Weir__ChatNotice *n,
                       struct chat_member *member)
 {
@@ -37,7 +45,7 @@ int chat_fold_notice(struct chat_fold *f, const Weir__ChatNotice *n)
 {
     struct chat_member member;
     bool seen = false;
-    if (!notice_valid(n)) {
+    if (!notice_valid(n) || (fold_rules(f->txn) >= VIEW_RULES_16 && !details_valid(n))) {
         return VERDICT_MALFORMED;
     }
     int rc = chat_notice_find(f->txn, f->room, n->source_topic, n->source_partition,

@@ -24,8 +24,12 @@ test('noticeText: another language words the notice, and keeps what a person wro
   const sub = { kind: 'sub', user: 'ann', tier: 2, months: 3, text: 'ann subscribed' };
   assert.equal(german(sub), 'ann hat auf Stufe 2 abonniert (3 Monate)');
   assert.equal(german({ ...sub, gift: 1, by: '' }), 'Jemand hat ann ein Abo der Stufe 2 geschenkt');
+  const old = { kind: 'tip', user: 'bob', text: 'bob tipped 5.00 EUR' };
+  const tip = { ...old, minor: 500, currency: 'eur', digits: 2, message: '', anonymous: false };
+  assert.equal(german(old), old.text);
+  assert.equal(german({ ...tip, anonymous: true }), 'Jemand hat 5,00\u00a0€ Trinkgeld gegeben');
   assert.equal(
-    german({ kind: 'tip', text: 'bob tipped 5.00 EUR: well done' }),
+    german({ ...tip, message: 'well done' }),
     'bob hat 5,00\u00a0€ Trinkgeld gegeben: well done',
   );
 });

@@ -39,52 +39,71 @@ static const char *who_paid(const Weir__LedgerRecord *m)
     return payer[0] == '\0' ? "Somebody" : payer;
 }
 
-static void sub_text(const struct ledger_entry *e, const Weir__LedgerRecord *m, char *out,
-                     size_t size)
-{
-    const struct ledger_sub *s = &e->after;
-    if (e->months == 0) {
-        (void)snprintf(out, size, "%s subscribes at tier %u now", s->user, e->tier);
-    } else if (ledger_is_gift(m)) {
-        (void)snprintf(out, size, "%s gifted a tier %u subscription to %s", who_paid(m), e->tier,
-                       s->user);
-    } else if (s->months_total > e->months) {
-        (void)snprintf(out, size, "%s subscribed at tier %u, %u months in all", s->user, e->tier,
-                       s->months_total);
-    } else {
-        (void)snprintf(out, size, "%s subscribed at tier %u", s->user, e->tier);
-    }
-}
-
-/* "vera tipped 5.00 EUR: thank you" */
-static int tip_text(const struct node *node, const Weir__LedgerRecord *m, char *out, size_t size)
-{
-    const char *currency = ledger_currency_name(m->currency);
-    int digits = payments_digits(currency);
-    double amount = (double)ledger_record_minor(m);
-    for (int i = 0; i < digits; i++) {
-        amount /= 10;
-    }
-    bool has_text = m->tip->text[0] != '\0' &&
-                    passes(node, m->channel, m->tip->user, GATE_MESSAGE, m->tip->text);
-    bool fits =
-        str_format(out, size, "%s tipped %.*f %c%c%c%s%s", who_paid(m), digits, amount,
-                   currency[0] - 'a' + 'A', currency[1] - 'a' + 'A', currency[2] - 'a' + 'A',
-                   has_text ? ": " : "", has_text ? m->tip->text : "");
-    return fits ? 0 : WEIR_ETOOBIG;
-}
-
 /* A notice with the memory of its fields. */
 struct notice {
     Weir__ChatNotice m;
+    Weir__ChatTip tip;
     char text[CHAT_NOTICE_TEXT_MAX];
     int64_t tier_until_ms[LEDGER_TIER_MAX];
 };
 
+/* Returns the notice's `cause`. */
+static const char *sub_text(const struct ledger_entry *e, const Weir__LedgerRecord *m, char *out,
+                            size_t size)
+{
+    const struct ledger_sub *s = &e->after;
+    if (e->months == 0) {
+        (void)snprintf(out, size, "%s subscribes at tier %u now", s->user, e->tier);
+        return "tier_change";
+    }
+    if (ledger_is_gift(m)) {
+        (void)snprintf(out, size, "%s gifted a tier %u subscription to %s", who_paid(m), e->tier,
+                       s->user);
+        return "gift";
+    }
+    if (s->months_total > e->months) {
+        (void)snprintf(out, size, "%s subscribed at tier %u, %u months in all", s->user, e->tier,
+                       s->months_total);
+        return "renewal";
+    }
+    (void)snprintf(out, size, "%s subscribed at tier %u", s->user, e->tier);
+    return "first";
+}
+
+/* "vera tipped 5.00 EUR: thank you" */
+static int tip_text(const char *payer, const Weir__ChatTip *tip, char *out, size_t size)
+{
+    const char *currency = tip->currency;
+    double amount = (double)tip->minor;
+    for (uint32_t i = 0; i < tip->digits; i++) {
+        amount /= 10;
+    }
+    bool fits =
+        str_format(out, size, "%s tipped %.*f %c%c%c%s%s", payer, (int)tip->digits, amount,
+                   currency[0] - 'a' + 'A', currency[1] - 'a' + 'A', currency[2] - 'a' + 'A',
+                   tip->message[0] != '\0' ? ": " : "", tip->message);
+    return fits ? 0 : WEIR_ETOOBIG;
+}
+
+static int describe_tip(const struct node *node, const Weir__LedgerRecord *booked, struct notice *n)
+{
+    const char *words = booked->tip->text;
+    n->tip.minor = ledger_record_minor(booked);
+    n->tip.currency = message_text(ledger_currency_name(booked->currency));
+    n->tip.digits = (uint32_t)payments_digits(n->tip.currency);
+    n->tip.anonymous = booked->tip->anonymous;
+    if (words[0] != '\0' && passes(node, booked->channel, booked->tip->user, GATE_MESSAGE, words)) {
+        n->tip.message = message_text(words);
+    }
+    n->m.kind = message_text(CHAT_NOTICE_TIP);
+    n->m.tip = &n->tip;
+    return tip_text(who_paid(booked), &n->tip, n->text, sizeof(n->text));
+}
+
 static void describe_purchase(const struct ledger_entry *e, const Weir__LedgerRecord *booked,
                               bool has_level_8, struct notice *n)
 {
-    sub_text(e, booked, n->text, sizeof(n->text));
+    n->m.cause = message_text(sub_text(e, booked, n->text, sizeof(n->text)));
     n->m.kind = message_text(NOTICE_KIND_SUB);
     if (ledger_is_gift(booked)) {
         n->m.gift = e->months;
@@ -124,7 +143,7 @@ static int notice_pack(const struct node *node, const struct ledger_entry *e,
     char key[RECORD_KEY_MAX];
     const char *room = e->after.channel;
     bool has_level_8 = views_support(node->views, VIEW_CHAT, room, VIEW_RULES_8);
-    struct notice n = {.m = WEIR__CHAT_NOTICE__INIT};
+    struct notice n = {.m = WEIR__CHAT_NOTICE__INIT, .tip = WEIR__CHAT_TIP__INIT};
     Weir__LedgerRecord *booked = NULL;
     int rc = ledger_entry_record(node->views, e->partition, e->offset, &booked);
     if (rc != 0) {
@@ -140,10 +159,13 @@ static int notice_pack(const struct node *node, const struct ledger_entry *e,
     n.m.expires_ms = e->after.expires_ms;
     n.m.text = n.text;
     if (e->kind == LEDGER_TIP) {
-        n.m.kind = message_text(CHAT_NOTICE_TIP);
-        rc = tip_text(node, booked, n.text, sizeof(n.text));
+        rc = describe_tip(node, booked, &n);
     } else if (e->kind == LEDGER_GRANT || e->kind == LEDGER_PAYMENT) {
         describe_purchase(e, booked, has_level_8, &n);
+    }
+    if (!views_support(node->views, VIEW_CHAT, room, VIEW_RULES_16)) {
+        n.m.tip = NULL; /* an older node would not erase its message */
+        n.m.cause = message_text("");
     }
     if (rc == 0 && has_level_8 && e->after.tier > 0) {
         rc = add_tiers(node->views, e, &n);

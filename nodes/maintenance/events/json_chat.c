@@ -86,6 +86,9 @@ static void put_notice(struct bytes *out, const struct event_input *in, const vo
         !hides_user && !hides_giver && !payer_is_hidden(in, n) && !is_removed(in, r->room);
     json_put_member(out, "user", hides_user ? "" : n->user);
     json_put_member(out, "text", has_text ? n->text : "");
+    if (has_text) {
+        chat_json_put_details(out, r);
+    }
     if (n->gift > 0) {
         json_put_number(out, "gift", n->gift);
         json_put_member(out, "by", hides_giver ? "" : n->by);
@@ -125,6 +128,7 @@ static int put_restored_text(void *data, const struct chat_item *item)
         return 0;
     }
     json_put_member(s->out, "text", chat_field(item->record, "text"));
+    chat_json_put_details(s->out, item->record);
     return 1;
 }
 

@@ -1,5 +1,6 @@
 #include "nodes/runtime/json/chat.h"
 
+#include "nodes/runtime/json/members.h"
 #include "nodes/runtime/json/out.h"
 #include "views/accounts/standing.h"
 #include "views/ledger/ledger.h"
@@ -41,6 +42,19 @@ void chat_json_put_appearance(struct bytes *out, const Weir__ChatMessage *m, con
     }
     if ((flags & CHAT_FIRST) != 0) {
         json_put_raw(out, ",\"first\":true");
+    }
+}
+
+void chat_json_put_details(struct bytes *out, const Weir__ChatRecord *r)
+{
+    if (r->body_case != WEIR__CHAT_RECORD__BODY_NOTICE) {
+        return;
+    }
+    if (r->notice->tip != NULL) {
+        members_put(out, "minor currency digits message anonymous", &r->notice->tip->base);
+    }
+    if (r->notice->cause[0] != '\0') {
+        json_put_member(out, "cause", r->notice->cause);
     }
 }
 

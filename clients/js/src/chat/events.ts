@@ -39,6 +39,15 @@ export interface Notice extends Head {
   /** Of gifts to the room: how many were bought together, and which one this is. */
   count?: number;
   index?: number;
+  /** Of a subscription. Like the fields of a tip, it is absent while `text` is empty. */
+  cause?: 'first' | 'renewal' | 'tier_change' | 'gift';
+  /** Of a tip: `minor / 10 ** digits` of `currency`, and the payer's own words. */
+  minor?: number;
+  currency?: string;
+  digits?: number;
+  message?: string;
+  /** `user` is then the channel. */
+  anonymous?: boolean;
   deleted_by?: string;
 }
 export interface Ban extends Head {

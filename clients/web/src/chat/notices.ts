@@ -4,14 +4,11 @@ import { readsEnglish, t } from '../text';
 import { withTierName } from '../tiers/names';
 import type { Notice } from 'weir-client/chat/events';
 
-const TIP = /^(\S+) tipped (\d+)\.?(\d*) ([A-Z]{3})(: .*)?$/su;
-const ANONYMOUS = 'Somebody';
-
-function tipText(text: string): string {
-  const [, who, whole = '', part = '', currency = '', words = ''] = TIP.exec(text) ?? [];
-  if (who === undefined) return text;
-  const amount = money(Number(whole + part), { currency, digits: part.length });
-  return t.tipFrom(who === ANONYMOUS ? t.somebody : who, amount) + words;
+/** A tip from before 0.6 has only its text. */
+function tipText({ minor, currency, digits, ...e }: Notice): string {
+  if (minor === undefined || currency === undefined || digits === undefined) return e.text;
+  const tip = t.tipFrom(e.anonymous ? t.somebody : e.user, money(minor, { currency, digits }));
+  return e.message ? `${tip}: ${e.message}` : tip;
 }
 
 /** Gifts to the room are one notice, but each receiver sees their own too. */
@@ -22,7 +19,7 @@ function wording(e: Notice, reader?: string): string {
   if (count > 1 && index === 0) return t.giftedToRoom(by, count, e.tier);
   if (count > 1 && e.user !== reader) return '';
   if (readsEnglish()) return e.text;
-  if (e.kind === 'tip') return tipText(e.text);
+  if (e.kind === 'tip') return tipText(e);
   if (e.kind !== 'sub') return e.text;
   if (e.gift) return t.giftedToUser(by, e.user, e.tier);
   const text = t.subscribedAt(e.user, e.tier);

@@ -437,6 +437,36 @@ static void deleted_user__loses_all_words_and_nobody_else_does(void **state)
     assert_int_equal(copies("secret"), 0);
 }
 
+static enum verdict tip(const char *user, const char *currency, const char *message)
+{
+    Weir__ChatTip details = WEIR__CHAT_TIP__INIT;
+    Weir__ChatNotice notice = WEIR__CHAT_NOTICE__INIT;
+    details.currency = T(currency);
+    details.message = T(message);
+    notice.source_topic = T("ledger");
+    notice.source_offset = f.next[VIEW_CHAT];
+    notice.kind = notice.text = T(CHAT_NOTICE_TIP);
+    notice.user = T(user);
+    notice.tip = &details;
+    return fold(&notice.base);
+}
+
+static void tip__loses_its_message_with_its_text(void **state)
+{
+    (void)state;
+    feed_rules(&f, VIEW_CHAT, VIEW_RULES_16);
+    assert_int_equal(tip("ann", "euro", "secret"), VERDICT_MALFORMED);
+    OK(tip("ann", "eur", "secret"));
+    OK(tip("bob", "eur", "rude"));
+    OK(delete_message("mod", f.offset));
+    assert_int_equal(copies("secret") + copies("rude"), 2);
+    assert_int_equal(erase_user("ann"), 1);
+    assert_int_equal(copies("secret"), 0);
+    f.now_ms += WEEK_MS;
+    assert_int_equal(expire(), 1);
+    assert_int_equal(copies("rude"), 0);
+}
+
 static void much_text__takes_several_records(void **state)
 {
     (void)state;
@@ -626,6 +656,7 @@ int main(void)
         TEST(author_who_moderates__can_undo_for_a_minute, setup),
         TEST(moderator__can_restore_until_the_text_expires, setup),
         TEST(deleted_user__loses_all_words_and_nobody_else_does, setup),
+        TEST(tip__loses_its_message_with_its_text, setup),
         TEST(much_text__takes_several_records, setup),
         TEST(erasure__deletes_the_keys_in_the_released_order, setup),
         TEST(migration__removes_what_was_deleted_before_it, setup_released),
