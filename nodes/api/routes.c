@@ -22,6 +22,8 @@ extern const struct endpoint api_address[], api_artwork[], api_asyncapi[], api_a
     api_unsubscribe[], api_upcoming[], api_uploads[], api_users[], api_views[], api_webhooks[],
     api_whip[];
 
+extern const struct endpoint api_chat_send[], api_chatters[];
+
 const struct endpoint *const api_routes[] = {
     api_site,
     api_site_settings,
@@ -96,6 +98,8 @@ const struct endpoint *const api_routes[] = {
     api_live_captions,
     api_caption_files,
     api_bans,
+    api_chat_send,
+    api_chatters,
     api_reports,
     api_suspensions,
     api_staff,

@@ -7,6 +7,8 @@
 #include "base/system/memory.h"
 #include "base/text/strbuf.h"
 #include "nodes/chat/feed/server.h"
+#include "nodes/chat/http/chatters.h"
+#include "nodes/chat/http/post.h"
 #include "nodes/chat/irc/irc.h"
 #include "nodes/chat/link/forward.h"
 #include "nodes/chat/link/remote.h"
@@ -223,6 +225,8 @@ static int chat_start(struct node *node, void **ret_state, struct error *err)
     list_init(&chat->remote_links);
     chat_metrics(chat);
     other_rooms_start(chat);
+    posts_start(chat);
+    chatters_start(chat);
     int rv = start_ws(chat, err);
     rv = rv == 0 ? add_routes(chat, err) : rv;
     rv = rv == 0 ? feeds_start(chat, err) : rv;
@@ -269,6 +273,7 @@ static void chat_stop(void *state, void (*cb)(void *data), void *data)
     chat->source->stop(chat);
     irc_stop(chat);
     arrivals_close(&chat->arrivals);
+    posts_stop(chat);
     remote_close_links(chat);
     forward_stop(chat);
     chat_forget_submissions(chat);

@@ -66,7 +66,9 @@ size_t endpoint_scopes(const struct endpoint *e, enum token_scope ret_scopes[TOK
             ret_scopes[n++] = scope;
         }
     }
-    ret_scopes[n++] = widest;
+    if (!has_word(further, ONLY_WORD)) {
+        ret_scopes[n++] = widest;
+    }
     return n;
 }
 

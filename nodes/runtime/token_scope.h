@@ -27,6 +27,9 @@ const char *token_scope_about(enum token_scope scope);
 
 /* In the column `scopes` of a row: it accepts every token. */
 #define ANY_TOKEN "*"
+/* The same: it accepts these scopes instead of that of its right. */
+#define ONLY_SCOPES(names) ONLY_WORD " " names
+#define ONLY_WORD          "="
 
 /* The scopes of which a token needs one. That of the row's right comes last. Returns their number;
  * 0: the row is for anyone, or for any token. */

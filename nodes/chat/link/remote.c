@@ -6,6 +6,7 @@
 #include "base/logging.h"
 #include "base/system/map_key.h"
 #include "base/system/memory.h"
+#include "base/text/strbuf.h"
 #include "nodes/chat/audience.h"
 #include "nodes/chat/irc/irc.h"
 #include "nodes/chat/link/forward.h"
@@ -42,7 +43,9 @@ struct remote_link {
 
 struct remote {
     struct conn conn;
-    struct remote_link *via;
+    struct remote_link *via; /* NULL: its client is in this process, and has these two: */
+    remote_output_cb output;
+    void *output_data;
     struct map_link link;
     uint32_t id;
     uint32_t request; /* that the next output answers; 0: none */
@@ -58,8 +61,15 @@ static struct remote *remote_of(const struct conn *c)
 
 static void put(struct remote *r, struct chat_link_message *m)
 {
-    m->viewer = r->id;
-    chat_link_put(r->via->stream, m);
+    if (r->via != NULL) {
+        m->viewer = r->id;
+        chat_link_put(r->via->stream, m);
+    } else if (m->type == CHAT_LINK_OUTPUT) {
+        r->output(r->output_data,
+                  &(struct bytes){.data = (uint8_t *)(uintptr_t)m->json.data, .len = m->json.len});
+    } else if (m->type == CHAT_LINK_CLOSE) {
+        r->output(r->output_data, NULL);
+    }
 }
 
 bool conn_speaks_irc(const struct conn *c)
@@ -69,7 +79,8 @@ bool conn_speaks_irc(const struct conn *c)
 
 bool conn_is_from_node(const struct conn *c)
 {
-    return conn_is_remote(c) && remote_of(c)->via->partition != NO_PARTITION;
+    const struct remote_link *via = conn_is_remote(c) ? remote_of(c)->via : NULL;
+    return via != NULL && via->partition != NO_PARTITION;
 }
 
 /* --- Output --- */
@@ -196,6 +207,28 @@ void remote_check_sampling(struct conn *c)
     for (const struct sub *sub = c->subs; sub != NULL; sub = sub->next) {
         check_sampling(remote_of(c), sub->room->name);
     }
+}
+
+/* --- Clients in this process --- */
+
+struct conn *remote_open_local(struct chat *chat, const char *peer, remote_output_cb output,
+                               void *data)
+{
+    struct remote *r = calloc(1, sizeof(*r));
+    if (r == NULL) {
+        return NULL;
+    }
+    conn_init(&r->conn, chat, NULL);
+    r->output = output;
+    r->output_data = data;
+    (void)str_shorten(r->peer, sizeof(r->peer), "%s", peer);
+    return &r->conn;
+}
+
+void remote_close_local(struct conn *c)
+{
+    conn_release(c);
+    free(remote_of(c));
 }
 
 /* --- Viewers --- */

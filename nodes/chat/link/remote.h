@@ -24,6 +24,14 @@ static inline bool conn_is_remote(const struct conn *c)
     return c->ws == NULL;
 }
 
+/* A connection without a socket for a client in this process (http/post.h), also on a relay.
+ * `output` gets its answers and notices, or NULL when it should close. It must not close it at
+ * once. NULL: out of memory. */
+typedef void (*remote_output_cb)(void *data, const struct bytes *json);
+struct conn *remote_open_local(struct chat *chat, const char *peer, remote_output_cb output,
+                               void *data);
+void remote_close_local(struct conn *c);
+
 /* --- For remote connections only; the others use conn_send_json and its like. */
 void remote_send(struct conn *c, const struct bytes *json);
 const char *remote_peer(const struct conn *c);

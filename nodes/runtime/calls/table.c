@@ -36,6 +36,8 @@ const struct call_type call_types[] = {
     {CALL(viewer_report), CALL_HOME, CALL_IDEMPOTENT, .key = "partition",
      .timeout = TIMING_CALL_VIEWER_REPORT, .reply_mib = 32},
     {CALL(chat_room), CALL_HOME, CALL_READ, .key = "room", .timeout = TIMING_CALL_CHAT_ROOM},
+    {CALL(chat_send), CALL_HOME, CALL_IDEMPOTENT, .key = "room", .timeout = TIMING_CALL_API_STEP},
+    {CALL(chat_chatters), CALL_ALL_NODES, CALL_READ, .timeout = TIMING_CALL_NODE_STATE},
 
     /* Encoders and media */
     {CALL(channel_state), CALL_HOME, CALL_READ, .key = "name",
