@@ -117,6 +117,11 @@ warn_of_missing_releases() {
     done
 }
 
+# results_folder ARG...: the names of many shares are too long for a file name.
+results_folder() {
+    echo "build/test-results/$(sha256sum <<<"$*" | cut -c 1-16)"
+}
+
 cmd_test() {
     local selected results=()
     export WEIR_WARNINGS=errors
@@ -149,7 +154,7 @@ cmd_test() {
         die "./dev test long needs root, for network namespaces, loop disks and containers"
     fi
     [[ " $* " != *" away "* ]] || export WEIR_E2E_AWAY=1
-    [ "${1:-}" != long ] || results=(--results "build/test-results/$(IFS=- && echo "$*")")
+    [ "${1:-}" != long ] || results=(--results "$(results_folder "$@")")
     [ "$(wc -w <<<"$selected")" -gt 3 ] || SHOW_OUTPUT=yes
     # shellcheck disable=SC2086 # a list of names
     warn_of_missing_releases $selected

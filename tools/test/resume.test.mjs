@@ -1,6 +1,6 @@
 // An interrupted ./dev test long continues where it stopped.
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { assertFails, exitWith, nodeTest, project } from './project.mjs';
@@ -31,10 +31,10 @@ function longProject(t) {
     'tests/plan.txt': '[a]\npage/first 3 1 alone\npage/flaky 2 1 alone\npage/last 1 1 alone\n',
   });
   const path = (name) => join(checkout.folder, 'build', name);
-  const run = ({ interrupt, env } = {}) => {
+  const run = ({ interrupt, env, shares = ['a'] } = {}) => {
     checkout.write({ 'build/trace': '', 'build/interrupt': '' });
     if (!interrupt) rmSync(path('interrupt'));
-    const result = checkout.run('./dev', ['test', 'long', 'a'], env);
+    const result = checkout.run('./dev', ['test', 'long', ...shares], env);
     return { ...result, ran: readFileSync(path('trace'), 'utf8').trim() };
   };
   return { checkout, run, path };
@@ -47,8 +47,15 @@ test('long__continues_and_keeps_a_failure', (t) => {
   const continued = run();
   assert.equal(continued.ran, 'last');
   assertFails(continued, /planted[^]*\n2 passed, 1 failed\npage\/flaky FAILED/);
-  assert.ok(!existsSync(path('test-results/long-a')));
+  assert.deepEqual(readdirSync(path('test-results')), []);
   assert.equal(run().ran, 'first flaky last');
+});
+
+test('long__takes_more_shares_than_a_file_name_holds', (t) => {
+  const { run } = longProject(t);
+  const shares = Array(200).fill('a');
+  run({ interrupt: true, shares });
+  assert.equal(run({ shares }).ran, 'last');
 });
 
 test('long__runs_again_what_has_changed', (t) => {
