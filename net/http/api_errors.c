@@ -6,6 +6,7 @@
 
 #include "base/text/affix.h"
 #include "base/text/utf8.h"
+#include "net/json/text.h"
 
 #define JSON_TYPE   "application/json"
 #define MESSAGE_MAX 2048
@@ -76,7 +77,7 @@ static bool convert_to_json(struct http_answer *answer)
     }
     utf8_printable(message, sizeof(message), text, len);
     json_t *failure = json_pack("{s:s, s:s}", "error", code_of(answer), "message", message);
-    char *json = json_dumps(failure, JSON_COMPACT);
+    char *json = json_to_text(failure, JSON_COMPACT);
     json_decref(failure);
     struct http_body *body = json != NULL ? http_body_new((uint8_t *)json, strlen(json)) : NULL;
     if (body == NULL) {

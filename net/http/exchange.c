@@ -631,10 +631,23 @@ static void add_success_lines(const struct http_exchange *ex, struct http_answer
     }
 }
 
+/* The answer to the last piece becomes that of the whole request. */
+static void answer_piece(struct http_exchange *piece, const struct http_answer *a)
+{
+    struct http_answer completed = *a;
+    struct bytes room;
+    bytes_init(&room, HTTP_HEAD_MAX);
+    if (a->status < 400 && piece->success_lines != NULL) {
+        add_success_lines(piece, &completed, &room);
+    }
+    pieces_answer(piece, &completed);
+    bytes_close(&room);
+}
+
 static void complete_answer(struct http_exchange *ex, const struct http_answer *a)
 {
     if (ex->piece_of != NULL) {
-        pieces_answer(ex, a);
+        answer_piece(ex, a);
         return;
     }
     struct http_answer completed = *a;

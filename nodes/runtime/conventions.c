@@ -8,6 +8,7 @@
 #include "base/text/url.h"
 #include "base/text/utf8.h"
 #include "net/http/query.h"
+#include "net/json/grow.h"
 #include "nodes/runtime/url_parts.h"
 #include "views/text.h"
 
@@ -69,21 +70,23 @@ void names_lower_body(const struct field *fields, json_t *body)
 
 /* --- Fields that a change ignores --- */
 
-static void add_name(json_t *names, const char *given)
+/* These take over `names`, and return it. NULL: out of memory, so none are named. */
+static json_t *add_name(json_t *names, const char *given)
 {
     char name[IGNORED_NAME_BYTES_MAX + 1];
     utf8_printable(name, sizeof(name), given, strlen(given));
     for (size_t i = 0; i < json_array_size(names); i++) {
         if (strcmp(json_string_value(json_array_get(names, i)), name) == 0) {
-            return;
+            return names;
         }
     }
-    if (name[0] != '\0' && json_array_size(names) < IGNORED_FIELDS_MAX) {
-        (void)json_array_append_new(names, json_string(name));
+    if (name[0] == '\0' || json_array_size(names) == IGNORED_FIELDS_MAX) {
+        return names;
     }
+    return json_with_element(names, json_string(name));
 }
 
-static void add_members(const struct endpoint *e, json_t *body, json_t *names)
+static json_t *add_members(const struct endpoint *e, json_t *body, json_t *names)
 {
     struct field field;
     const char *name = NULL;
@@ -91,31 +94,35 @@ static void add_members(const struct endpoint *e, json_t *body, json_t *names)
     json_object_foreach(body, name, value)
     {
         if (!field_find(e->takes, name, &field)) {
-            add_name(names, name);
+            names = add_name(names, name);
         }
     }
+    return names;
 }
 
 /* A change has its fields in the query only beside a file. Any request may carry a ticket. */
-static void add_parameters(const struct endpoint *e, struct http_exchange *ex, json_t *names)
+static json_t *add_parameters(const struct endpoint *e, struct http_exchange *ex, json_t *names)
 {
     struct field field;
     for (const char *name = NULL; (name = http_query_next(ex, name)) != NULL;) {
         const bool is_declared = endpoint_takes_file(e) && field_find(e->takes, name, &field);
         if (!is_declared && strcmp(name, WATCH_TICKET_PARAMETER) != 0) {
-            add_name(names, name);
+            names = add_name(names, name);
         }
     }
+    return names;
 }
 
 /* A row without fields accepts any body, also one that is no JSON. */
-static void add_unread_body(const struct endpoint *e, const struct http_exchange *ex, json_t *names)
+static json_t *add_unread_body(const struct endpoint *e, const struct http_exchange *ex,
+                               json_t *names)
 {
     size_t len = 0;
     const uint8_t *text = http_request_body(ex, &len);
     json_t *body = len > 0 ? json_loadb((const char *)text, len, 0, NULL) : NULL;
-    add_members(e, body, names);
+    names = add_members(e, body, names);
     json_decref(body);
+    return names;
 }
 
 static void announce(struct http_exchange *ex, const json_t *names)
@@ -139,11 +146,11 @@ json_t *endpoint_note_ignored(const struct endpoint *e, struct http_exchange *ex
     }
     json_t *names = json_array();
     if (body != NULL) {
-        add_members(e, body, names);
+        names = add_members(e, body, names);
     } else if (!endpoint_takes_file(e)) {
-        add_unread_body(e, ex, names);
+        names = add_unread_body(e, ex, names);
     }
-    add_parameters(e, ex, names);
+    names = add_parameters(e, ex, names);
     if (json_array_size(names) == 0) {
         json_decref(names);
         return NULL;

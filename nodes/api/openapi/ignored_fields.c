@@ -25,8 +25,9 @@ static json_t *header_description(void)
 /* It is made if it is absent. NULL: out of memory. */
 static json_t *object_at(json_t *parent, const char *name)
 {
-    if (json_object_get(parent, name) == NULL) {
-        (void)json_object_set_new(parent, name, json_object());
+    if (json_object_get(parent, name) == NULL &&
+        json_object_set_new(parent, name, json_object()) != 0) {
+        return NULL;
     }
     return json_object_get(parent, name);
 }

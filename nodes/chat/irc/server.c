@@ -1,8 +1,8 @@
 /* The ports for IRC, and the route at which clients check their token. */
 #include <string.h>
 
+#include "nodes/chat/admission/scope.h"
 #include "nodes/chat/irc/irc.h"
-#include "nodes/chat/scope.h"
 
 static void on_accept(struct env_listener *listener, struct env_stream *stream)
 {

@@ -13,6 +13,8 @@ const JSON_TYPE = 'application/json';
 const UNKNOWN = 'colour';
 /** These need a site with Stripe, or have a body that is not theirs to define. */
 const OF_OTHERS = /stripe|restore\/payments/;
+/** These name unknown fields only there. */
+const ONLY_IN_HEADER = /\/(playback|views|api\/export)$/;
 
 const description = new Description(weir);
 const routes = readRoutes({}).filter(
@@ -131,7 +133,7 @@ async function tryWithCapitalsAndUnknown(route) {
   if (status >= 400) return [];
   const expected = isChange && !isStrict ? UNKNOWN : undefined;
   const named = [headers['weir-ignored-fields']];
-  if (isJson(answer) && text !== '' && !/playback$|views$/.test(route.path)) {
+  if (isJson(answer) && text !== '' && !ONLY_IN_HEADER.test(route.path)) {
     named.push(JSON.parse(text).ignored_fields?.join());
   }
   const type = headers['content-type'];

@@ -1,4 +1,4 @@
-#include "nodes/chat/scope.h"
+#include "nodes/chat/admission/scope.h"
 
 #include "nodes/runtime/token_scope.h"
 

@@ -1,7 +1,7 @@
 /* What the scopes of a token allow in the chat (nodes/runtime/token_scope.h). `chat` allows every
  * request, `moderate` those of moderators, and `read` only those that need no user. Pure. */
-#ifndef NODES_CHAT_SCOPE_H
-#define NODES_CHAT_SCOPE_H
+#ifndef NODES_CHAT_ADMISSION_SCOPE_H
+#define NODES_CHAT_ADMISSION_SCOPE_H
 
 #include "nodes/chat/command.h"
 
