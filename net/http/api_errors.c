@@ -76,7 +76,8 @@ static bool convert_to_json(struct http_answer *answer)
         len--;
     }
     utf8_printable(message, sizeof(message), text, len);
-    json_t *failure = json_pack("{s:s, s:s}", "error", code_of(answer), "message", message);
+    const char *code = code_of(answer);
+    json_t *failure = json_pack("{s:s, s:s}", "error", code, "message", len > 0 ? message : code);
     char *json = json_to_text(failure, JSON_COMPACT);
     json_decref(failure);
     struct http_body *body = json != NULL ? http_body_new((uint8_t *)json, strlen(json)) : NULL;
@@ -108,7 +109,9 @@ void api_error_complete(const struct http_exchange *ex, struct http_answer *answ
     if (answer->status < 400 || !str_starts_with(http_path(ex), "/api/")) {
         return;
     }
-    const bool is_text = str_starts_with(answer->content_type, "text/plain") && ex->flow == NULL;
+    const bool is_empty = answer->content_type[0] == '\0' && answer->len == 0;
+    const bool is_text =
+        (is_empty || str_starts_with(answer->content_type, "text/plain")) && ex->flow == NULL;
     const bool is_converted = is_text && asks_for_json(ex) && convert_to_json(answer);
     const bool is_temporary = answer->status == 429 || answer->status == 503;
     bytes_printf(room, "%s", answer->more);
