@@ -8,9 +8,10 @@ import { readRoutes } from '../limits/table.mjs';
 
 /** Think before you add a route: `read` changes nothing, and shows no secret and no earnings. */
 const REACH = {
-  read: `GET activity, GET followers, GET health, GET playback, GET roles,
+  read: `GET activity, GET chatters, GET followers, GET health, GET playback, GET roles,
     GET statistics/broadcasts, GET statistics/months, GET storage, GET subscribers, GET viewers`,
-  moderate: `GET activity, GET bans, PUT bans/ID, DELETE bans/ID, GET roles, POST /api/reports`,
+  moderate: `GET activity, GET bans, PUT bans/ID, DELETE bans/ID, GET chatters, GET roles,
+    POST /api/reports`,
   title: 'POST /api/channels/NAME',
   videos: `DELETE broadcasts/ID, GET broadcasts/ID/captions, GET broadcasts/ID/captions/LANGUAGE,
     PUT broadcasts/ID/captions/LANGUAGE, DELETE broadcasts/ID/captions/LANGUAGE,
