@@ -16,6 +16,7 @@ export async function uses(site: Site, name: string): Promise<unknown[]> {
   const room = site.room(name);
   room.on('message', ({ text }) => room.send(text));
   room.on('raided', ({ viewers }) => viewers.toFixed());
+  room.on('stream_start', ({ broadcast }) => broadcast.trim());
   // @ts-expect-error: a ban has no text
   room.on('ban', ({ text }) => text);
   // @ts-expect-error: no such event

@@ -137,6 +137,8 @@ export type RoomEvent =
         | { type: 'undone'; changes: RoomEvent[] }
         | { type: 'raid' | 'raided'; channel: string; viewers: number }
         | { type: 'follow'; user: string; again: boolean }
+        | { type: 'stream_start' | 'stream_end'; broadcast: string }
+        | { type: 'title'; title: string; category: string }
         | { type: 'test_alert' }
         | { type: 'sampled'; skipped: number }
       ));

@@ -35,7 +35,7 @@ export function forget(s: Sending): void {
 
 function hostFor(channel: string): SenderHost {
   return {
-    network: { fetch: (url, init) => fetch(url, init), sleep: nodes.sleep },
+    network: nodes.network,
     transfer: transferWithProgress,
     logIn(origin): Record<string, string> {
       const bearer = passFor(origin);
