@@ -115,6 +115,7 @@ export interface Reads {
   '/api/me/storage': A.AccountStorage;
   '/api/me/subscriptions': A.SubscriptionList;
   '/api/me/ties': A.Ties;
+  '/api/me/token': A.CurrentToken;
   '/api/me/tokens': A.TokenList;
   '/api/me/videos': A.NewVideos;
   '/api/nodes': A.NodeAddresses;
