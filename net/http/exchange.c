@@ -563,7 +563,7 @@ static void answer_piece(struct http_exchange *piece, const struct http_answer *
     bytes_close(&room);
 }
 
-static void complete_answer(struct http_exchange *ex, const struct http_answer *a)
+void exchange_complete(struct http_exchange *ex, const struct http_answer *a)
 {
     if (ex->piece_of != NULL) {
         answer_piece(ex, a);
@@ -587,20 +587,6 @@ static void complete_answer(struct http_exchange *ex, const struct http_answer *
     send_answer(ex, &completed);
     bytes_close(&more_room);
     bytes_close(&tus_room);
-    bytes_close(&room);
-}
-
-void exchange_answer(struct http_exchange *ex, const struct http_answer *a)
-{
-    if (ex->hold != NULL) {
-        hold_take_answer(ex, a);
-        return;
-    }
-    struct http_answer extended = *a;
-    struct bytes room;
-    bytes_init(&room, (size_t)4 * HTTP_HEAD_MAX);
-    extended.headers = hold_complete_headers(ex, a->headers, &room);
-    complete_answer(ex, &extended);
     bytes_close(&room);
 }
 

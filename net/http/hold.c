@@ -17,7 +17,7 @@ void http_hold_response(struct http_exchange *ex, struct http_hold *hold)
     ex->hold = hold;
 }
 
-void hold_take_answer(struct http_exchange *ex, const struct http_answer *a)
+static void give_to_holder(struct http_exchange *ex, const struct http_answer *a)
 {
     struct http_hold *hold = ex->hold;
     const struct http_held response = {.status = a->status,
@@ -48,8 +48,8 @@ static bool has_header_of(const char *headers, const char *line)
     return *headers != '\0';
 }
 
-const char *hold_complete_headers(const struct http_exchange *ex, const char *headers,
-                                  struct bytes *room)
+static const char *with_added_header(const struct http_exchange *ex, const char *headers,
+                                     struct bytes *room)
 {
     if (ex->added_header == NULL || has_header_of(headers, ex->added_header)) {
         return headers;
@@ -58,4 +58,18 @@ const char *hold_complete_headers(const struct http_exchange *ex, const char *he
                  has_header_of(headers, EXPOSED) ? "" : EXPOSED);
     bytes_put_u8(room, 0);
     return bytes_error(room) == 0 ? (const char *)room->data : headers;
+}
+
+void exchange_answer(struct http_exchange *ex, const struct http_answer *a)
+{
+    if (ex->hold != NULL) {
+        give_to_holder(ex, a);
+        return;
+    }
+    struct http_answer extended = *a;
+    struct bytes room;
+    bytes_init(&room, (size_t)4 * HTTP_HEAD_MAX);
+    extended.headers = with_added_header(ex, a->headers, &room);
+    exchange_complete(ex, &extended);
+    bytes_close(&room);
 }

@@ -205,7 +205,10 @@ struct http_answer {
     struct http_body *body;
     size_t from, len;
 };
+/* In hold.c. It gives the answer to a holder, or else to exchange_complete. */
 void exchange_answer(struct http_exchange *ex, const struct http_answer *answer);
+/* Adds the headers that the server owes, and sends it. */
+void exchange_complete(struct http_exchange *ex, const struct http_answer *answer);
 /* Frees an HTTP/1.1 connection for the next request. */
 void exchange_end(struct http_exchange *ex, struct http_conn *conn);
 /* All pieces so far are sent. */
@@ -251,12 +254,6 @@ const struct http_route *route_find(const struct http_server *server, const stru
 void exchange_answer_early(struct http_exchange *ex, const struct route_answer *a);
 /* Passes a complete request to its handler. */
 void exchange_dispatch(struct http_exchange *ex);
-
-/* hold.c */
-void hold_take_answer(struct http_exchange *ex, const struct http_answer *answer);
-/* Returns `headers` with the line of http_add_header, which may be in `room`. */
-const char *hold_complete_headers(const struct http_exchange *ex, const char *headers,
-                                  struct bytes *room);
 
 /* relayed.c */
 /* True when the gate must get the request at once, before its body is read or its route is asked. */
