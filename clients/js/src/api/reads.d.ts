@@ -66,6 +66,7 @@ export interface Reads {
   '/api/channels/*/broadcasts/*/ladder': A.RecordingLadder;
   '/api/channels/*/broadcasts/*/timeline': A.Overview;
   '/api/channels/*/calendar': A.CalendarAddress;
+  '/api/channels/*/chatters': A.ChatterList;
   '/api/channels/*/clips': A.ClipPage;
   '/api/channels/*/clips/*': A.Clip;
   '/api/channels/*/collections': A.CollectionList;

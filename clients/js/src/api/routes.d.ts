@@ -138,6 +138,8 @@ export interface Routes {
   'POST /api/channels/*/bulk/trash': [{ broadcasts: Array<string> }, A.BulkResult];
   'POST /api/channels/*/captions': [{ language: string; text: string; id?: string;
     start_ms?: number; end_ms?: number; duration_ms?: number }, object];
+  'POST /api/channels/*/chat': [{ text: string; nonce?: string; reply_to?: number;
+    style?: 'action' | 'announcement' }, A.PostedMessage];
   'POST /api/channels/*/clips': [{ title: string; broadcast?: string; seconds?: number;
     from_ms?: number; to_ms?: number }, A.Clip];
   'POST /api/channels/*/collections': [{ title: string; description?: string; position?: number },
