@@ -1,4 +1,5 @@
-// The page with the messages of the chat's WebSocket, from /api/asyncapi.json.
+// The page with the messages of the chat's WebSocket, and the protocol's table of requests, from
+// /api/asyncapi.json.
 import * as md from './markdown.mts';
 import { nameOf, type Schema } from './openapi.mts';
 import { weir, type Output } from './project.mts';
@@ -20,6 +21,8 @@ interface Document {
   operations: Record<string, Operation>;
   components: { schemas: Record<string, Schema> };
 }
+
+const PAGE = 'api/websocket.md';
 
 const { operations, components }: Document = JSON.parse(weir('node', '--help-asyncapi'));
 const { schemas } = components;
@@ -49,6 +52,21 @@ function describeRequest([type, operation]: [string, Operation]): string {
   );
 }
 
+function overviewRow([type, operation]: [string, Operation]): string[] {
+  const fields = ownFieldsOf(operation).map(({ name, isRequired }) =>
+    md.code(isRequired ? name : `${name}?`),
+  );
+  const [response] = namesOf(operation.reply!.messages);
+  const [responseType] = schemas[response].properties!.type.enum!;
+  return [
+    `[${md.code(type)}](${PAGE}#request-${type})`,
+    operation['x-right']!,
+    fields.join(', '),
+    `[${md.code(responseType)}](${PAGE}#${response.toLowerCase()})`,
+    md.escaped(operation.summary),
+  ];
+}
+
 function partsOf({ $ref, anyOf = [], items, properties = {} }: Schema): string[] {
   if ($ref) return [nameOf($ref), ...partsOf(schemas[nameOf($ref)])];
   return [...anyOf, ...(items ? [items] : []), ...Object.values(properties)].flatMap(partsOf);
@@ -74,8 +92,12 @@ function describeMessages(): string[] {
 
 export function chatMessages(): Output[] {
   return [
+    md.section(
+      'docs/reference/chat.md',
+      md.table(['type', 'role', 'fields', 'response', 'effect'], requests.map(overviewRow)),
+    ),
     md.page(
-      'docs/reference/api/websocket.md',
+      `docs/reference/${PAGE}`,
       "Messages of the chat's WebSocket",
       md.paragraph(
         'The [protocol](../chat.md) explains log-in, resuming, limits and error codes. `?` marks ' +
