@@ -133,6 +133,15 @@ struct match {
     const char *subject;
 };
 
+static size_t literal_len(const char *pattern)
+{
+    size_t len = 0;
+    for (const char *at = pattern; *at != '\0'; at++) {
+        len += *at != '*';
+    }
+    return len;
+}
+
 static void match_entries(const json_t *entries, const char *subject, struct match *best)
 {
     for (size_t i = 0; i < json_array_size(entries); i++) {
@@ -140,7 +149,8 @@ static void match_entries(const json_t *entries, const char *subject, struct mat
         const json_t *patterns = json_object_get(entry, "subjects");
         for (size_t k = 0; k < json_array_size(patterns); k++) {
             const char *pattern = json_string_value(json_array_get(patterns, k));
-            if (strlen(pattern) > strlen(best->subject) && fnmatch(pattern, subject, 0) == 0) {
+            if (fnmatch(pattern, subject, 0) == 0 &&
+                literal_len(pattern) > literal_len(best->subject)) {
                 *best = (struct match){entry, pattern};
             }
         }

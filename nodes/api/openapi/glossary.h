@@ -12,8 +12,8 @@
  * The entries below one or more headings apply to the subjects that these name: a named schema, the
  * parameters and body of a route, or a route's response that has no name. `*` stands for any text.
  * An entry names a field by itself, or by its path through unnamed objects. `{id}` is a part of a
- * route's path. Of several entries for one field, that with the longest subject wins, then that with
- * the path, and then the first.
+ * route's path. Of several entries for one field, that with the longest subject wins, not counting
+ * `*`. Then that with the path wins, and then the first.
  *
  * `A & B` keeps the descriptions of A, unless a subject other than `*` replaces them. Lines that
  * begin with # are comments. */
