@@ -5,7 +5,6 @@
 #include "nodes/chat/irc/irc.h"
 #include "nodes/chat/person.h"
 
-#define WAIT_MS_MAX       2000
 #define HOLDERS_BYTES_MAX 4000
 
 static void send_event(struct irc *irc, const struct bytes *json)
@@ -101,7 +100,7 @@ static bool on_error(struct irc *irc, struct irc_request *r, const json_t *e)
     bool is_join = r != NULL && strcmp(r->type, "join") == 0;
     bool passing = strcmp(code, "unavailable") == 0 || strcmp(code, "unknown_outcome") == 0 ||
                    strcmp(code, "busy") == 0;
-    bool early = strcmp(code, "rate_limited") == 0 && wait_ms <= WAIT_MS_MAX;
+    bool early = strcmp(code, "rate_limited") == 0 && wait_ms <= IRC_PACE_MS_MAX;
     if (slash != NULL && (passing || early) &&
         irc_request_repeat(irc, r, passing ? IRC_FAILED : IRC_PACED, wait_ms)) {
         return false;
@@ -116,6 +115,8 @@ static bool on_error(struct irc *irc, struct irc_request *r, const json_t *e)
         irc_notice(irc, "", "", "Login authentication failed");
         bytes_close(&irc->in);
         ws_close(irc->conn->ws, 1008, "wrong token");
+    } else if (is_join) {
+        irc_room_refuse(irc, room, notice_id(NULL, code, wait_ms > 0), member_text(e, "message"));
     } else {
         irc_notice(irc, room, notice_id(slash, code, wait_ms > 0),
                    strcmp(code, "unauthorized") == 0 ? "anonymous users can only read"

@@ -4,7 +4,7 @@
 
 #include "base/text/strbuf.h"
 #include "net/json/grow.h"
-#include "nodes/chat/irc/irc.h"
+#include "nodes/chat/irc/order.h"
 
 #define CAPABILITIES "twitch.tv/tags twitch.tv/commands twitch.tv/membership"
 #define ANONYMOUS    "justinfan"
@@ -27,6 +27,9 @@ static void try_login(struct irc *irc, bool complete)
 static void on_pass(struct irc *irc, struct irc_line *line)
 {
     const char *token = line->params[0] + (strncasecmp(line->params[0], "oauth:", 6) == 0 ? 6 : 0);
+    if (irc->registered) {
+        return;
+    }
     (void)snprintf(irc->password, sizeof(irc->password), "%s",
                    strlen(token) < sizeof(irc->password) ? token : "?");
     try_login(irc, false);
@@ -100,6 +103,17 @@ static void on_membership(struct irc *irc, struct irc_line *line)
     }
 }
 
+static void queue_message(struct irc *irc, json_t *request, const struct slash *slash,
+                          const char *nonce)
+{
+    struct irc_request *r = irc_request_add(irc, json_incref(request), slash, nonce);
+    if (r != NULL && irc_request_overflows(irc, r)) {
+        irc_notice(irc, r->room, "msg_ratelimit",
+                   "This message was not sent, because too many wait already.");
+        irc_request_free(irc, r);
+    }
+}
+
 static void on_privmsg(struct irc *irc, struct irc_line *line)
 {
     const char *room = irc_name(line->params[0]);
@@ -119,7 +133,7 @@ static void on_privmsg(struct irc *irc, struct irc_line *line)
         request = json_with_field(request, "room", json_string(room));
         request =
             json_with_field(request, "reply_to", parent >= 0 ? json_integer(parent) : json_null());
-        (void)irc_request_add(irc, json_incref(request), slash, line->client_nonce);
+        queue_message(irc, request, slash, line->client_nonce);
     }
     json_decref(request);
 }
@@ -128,6 +142,7 @@ static void on_privmsg(struct irc *irc, struct irc_line *line)
 
 static void on_ping(struct irc *irc, struct irc_line *line)
 {
+    irc_requests_promise(irc);
     irc_say(irc, "%s%s",
             line->params[0][0] == '\0' ? "PONG" : ":" IRC_SERVER " PONG " IRC_SERVER " :",
             line->params[0]);
@@ -167,21 +182,23 @@ static void on_names(struct irc *irc, struct irc_line *line)
     }
 }
 
-/* Clients send PING to learn that their earlier lines are done. They don't wait for rooms that
- * fail, or they would give up the connection. */
-bool irc_line_waits(struct irc *irc, char *text)
+/* Clients send PING to learn that their earlier lines are done. They don't wait for paced messages
+ * or for rooms that fail, or they would give up the connection. */
+enum irc_line_turn irc_line_turn(struct irc *irc, char *text)
 {
     struct irc_line line;
     irc_parse(text, &line);
     const char *command = line.command;
-    if (strcasecmp(command, "PRIVMSG") == 0 || strcasecmp(command, "JOIN") == 0 ||
-        strcasecmp(command, "PART") == 0 || strcasecmp(command, "PONG") == 0) {
-        return false; /* their requests queue */
+    if (strcasecmp(command, "PRIVMSG") == 0) {
+        return irc->conn->user[0] != '\0' ? IRC_LINE_QUEUES : IRC_LINE_RUNS;
     }
-    if (strcasecmp(command, "QUIT") == 0) {
-        return !list_empty(&irc->requests);
+    if (strcasecmp(command, "JOIN") == 0 || strcasecmp(command, "PART") == 0 ||
+        strcasecmp(command, "PONG") == 0) {
+        return IRC_LINE_RUNS;
     }
-    return !irc_requests_have_all_failed(irc);
+    bool may_run =
+        strcasecmp(command, "QUIT") == 0 ? list_empty(&irc->requests) : irc_order_is_at_rest(irc);
+    return may_run ? IRC_LINE_RUNS : IRC_LINE_WAITS;
 }
 
 void irc_run_line(struct irc *irc, char *text)

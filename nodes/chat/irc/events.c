@@ -222,10 +222,34 @@ static void announce_gifts(struct writer *w, const json_t *e)
     w->start = w->out->len;
 }
 
+/* tmi.js and twurple, which use the WebSocket, log a warning for an id that Twitch lacks. Both
+ * accept this one without doing anything else. */
+#define HARMLESS_NOTICE "cmds_available"
+
+static void on_tip(struct writer *w, const json_t *e)
+{
+    irc_put_tag(w->out, "msg-id", (w->format & FORMAT_RAW) != 0 ? "tip" : HARMLESS_NOTICE);
+    irc_put_tag(w->out, "weir-kind", "tip");
+    if (json_object_get(e, "minor") != NULL) {
+        bool is_anonymous = json_is_true(json_object_get(e, "anonymous"));
+        irc_put_tag(w->out, "login", is_anonymous ? "" : text_of(e, "user"));
+        irc_put_number(w->out, "msg-param-amount", number(e, "minor"));
+        irc_put_tag(w->out, "msg-param-currency", text_of(e, "currency"));
+        irc_put_number(w->out, "msg-param-exponent", number(e, "digits"));
+        irc_put_tag(w->out, "msg-param-message", text_of(e, "message"));
+    }
+    irc_put_message_id(w->out, "id", w->room, number(e, "offset"));
+    end_line(w, "NOTICE", text_of(e, "text"), NULL);
+}
+
 static void on_notice(struct writer *w, const json_t *e)
 {
     const char *user = text_of(e, "user"), *text = text_of(e, "text");
     if (text[0] == '\0') {
+        return;
+    }
+    if (is(e, "kind", "tip")) {
+        on_tip(w, e);
         return;
     }
     if (!is(e, "kind", "sub")) {

@@ -9,6 +9,8 @@
 
 #define IRC_PROTOCOL  "irc"
 #define IRC_ROOMS_MAX 100
+/* A request that would wait longer for its pace is refused. */
+#define IRC_PACE_MS_MAX 2000
 
 enum irc_state {
     IRC_QUEUED,
@@ -24,10 +26,21 @@ struct irc_request {
     const struct slash *slash;       /* its command; NULL: it is none */
     enum irc_state state;
     uint64_t due_ns; /* of the next attempt; once it is sent, the end of CHAT_HOLD_MS */
-    uint8_t attempts;
-    bool has_failed;
+    uint64_t queued_ns;
+    uint32_t room_hash;
+    uint8_t subject; /* these two: order.h */
+    bool overtakes;
+    uint8_t failures;
+    bool has_failed, was_paced;
+    bool is_promised;    /* a PONG has followed it, so the client may close without its answer */
     bool is_rejoin;      /* the gateway's own join of a missing room */
     struct bytes person; /* of a join: the members of person_put, if the next hop has sent them */
+};
+
+/* The requests of PRIVMSG lines that have started in one second. */
+struct irc_starts {
+    uint64_t second;
+    unsigned n_overtaking, n_others;
 };
 
 struct irc {
@@ -38,6 +51,7 @@ struct irc {
     struct bytes in;
     struct list requests; /* without an answer, oldest first */
     size_t request_bytes;
+    struct irc_starts started;
     json_t *missing;   /* its keys are the rooms to join again; may be NULL */
     uint64_t check_ns; /* when they are checked next */
     bool registered;
@@ -75,9 +89,12 @@ void irc_skip_event(struct conn *conn, const char *room, int64_t offset);
 struct irc_request *irc_request_add(struct irc *irc, json_t *json, const struct slash *slash,
                                     const char *nonce);
 void irc_request_free(struct irc *irc, struct irc_request *request);
-/* The sent request with this nonce, or with `nonce` NULL for this room. NULL: there is none. */
+/* True when the queue has no place for this request, which was just added. */
+bool irc_request_overflows(struct irc *irc, const struct irc_request *request);
+/* The sent request with this nonce. With `nonce` NULL: the sent log-in, join or leave for this
+ * room. NULL: there is none. */
 struct irc_request *irc_request_find(struct irc *irc, const char *nonce, const char *room);
-/* `state`: IRC_PACED or IRC_FAILED. False: it has had all its attempts. */
+/* `state`: IRC_PACED or IRC_FAILED. False: it has failed too often. */
 bool irc_request_repeat(struct irc *irc, struct irc_request *request, enum irc_state state,
                         int64_t wait_ms);
 struct irc_turn {
@@ -86,14 +103,18 @@ struct irc_turn {
 };
 /* Sends the requests whose turn it is. */
 struct irc_turn irc_requests_run(struct irc *irc);
-/* True when each request has failed at least once, or waits behind such a one. */
-bool irc_requests_have_all_failed(struct irc *irc);
+/* A PONG tells the client that its earlier lines will run, even if it closes now. */
+void irc_requests_promise(struct irc *irc);
+/* The connection closes. Promised requests go on without it. */
+void irc_requests_end(struct irc *irc);
 /* Keeps the members of person_put for the USERSTATE of the join that waits for this room. */
 void irc_describe(struct conn *conn, const char *room, const void *person, size_t len);
 
 /* --- rooms.c */
 /* The connection is not in the room, which can't be served now. It joins again later. */
 void irc_room_failed(struct conn *conn, const char *room);
+/* Tells the client that its JOIN has failed for good. */
+void irc_room_refuse(struct irc *irc, const char *room, const char *id, const char *text);
 void irc_room_forget(struct irc *irc, const char *room);
 /* Before a request's first attempt. False: it is a join or leave that has nothing left to do. */
 bool irc_rooms_need(struct irc *irc, const struct irc_request *request);
@@ -104,8 +125,13 @@ uint64_t irc_rooms_due_ns(const struct irc *irc);
 
 /* --- commands.c */
 void irc_run_line(struct irc *irc, char *text);
-/* True when the line must not overtake the requests that wait. Changes `text`. */
-bool irc_line_waits(struct irc *irc, char *text);
+enum irc_line_turn {
+    IRC_LINE_RUNS,
+    IRC_LINE_QUEUES, /* a message, which counts towards a rate only when its request starts */
+    IRC_LINE_WAITS,  /* it must not overtake the requests that wait */
+};
+/* Changes `text`. */
+enum irc_line_turn irc_line_turn(struct irc *irc, char *text);
 
 /* --- answers.c */
 void irc_answer(struct conn *conn, const struct bytes *json);

@@ -1,25 +1,35 @@
 /* The requests of an IRC connection.
  *
  *     QUEUED --> SENT --> answered
- *                ^  |
- *                |  v
- *          PACED or FAILED
+ *        |       ^  |
+ *        |       |  v
+ *        +-> PACED or FAILED
  *
- * They run one at a time. But one that has FAILED, or has no answer after CHAT_HOLD_MS, holds up
- * only those for its own room. */
+ * order.h says which one runs next. */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
-#include "nodes/chat/irc/irc.h"
+#include "nodes/chat/admission/pace.h"
+#include "nodes/chat/http/post.h"
+#include "nodes/chat/irc/order.h"
 #include "nodes/runtime/json/members.h"
+#include "nodes/site/audience/standing.h"
 #include "views/text.h"
 
-#define ATTEMPTS_MAX  10
+#define FAILURES_MAX  10
 #define REPEAT_MS     500
-#define REQUEST_BYTES 256         /* charged for each, beside its text */
-#define QUEUE_BYTES   (64u << 10) /* with more, no further line runs */
+#define TOO_FAST_MS   250
+#define REQUEST_BYTES 256 /* charged for each, beside its text */
 #define NS_PER_MS     UINT64_C(1000000)
+
+/* With more than QUEUE_BYTES, no further line runs. But paced requests would hold the lines up for
+ * minutes, so those run on, and the excess of messages is refused. A room with few messages may
+ * use a reserve, and moderation another one. */
+#define QUEUE_BYTES        (256u << 10)
+#define QUEUE_BYTES_OF_FEW (QUEUE_BYTES + (64u << 10))
+#define QUEUE_BYTES_MAX    (QUEUE_BYTES_OF_FEW + (64u << 10))
+#define FEW_REQUESTS       16
 
 static uint64_t now_ns(const struct irc *irc)
 {
@@ -60,7 +70,10 @@ struct irc_request *irc_request_add(struct irc *irc, json_t *json, const struct 
                               .type = member_text(json, "type"),
                               .room = member_text(json, "room"),
                               .nonce = member_text(json, "nonce"),
-                              .slash = slash};
+                              .slash = slash,
+                              .queued_ns = now_ns(irc)};
+    r->room_hash = map_hash_text(r->room);
+    irc_order_classify(r);
     bytes_init(&r->person, CHAT_EVENT_MAX);
     list_push_back(&irc->requests, &r->link);
     irc->request_bytes += cost_of(r);
@@ -76,13 +89,30 @@ void irc_request_free(struct irc *irc, struct irc_request *r)
     free(r);
 }
 
+bool irc_request_overflows(struct irc *irc, const struct irc_request *r)
+{
+    const size_t bytes_before = irc->request_bytes - cost_of(r);
+    size_t n_of_room = 0;
+    if (r->overtakes || bytes_before <= QUEUE_BYTES) {
+        return false;
+    }
+    LIST_FOREACH(it, &irc->requests)
+    {
+        n_of_room += request_at(it)->room_hash == r->room_hash;
+    }
+    return n_of_room > FEW_REQUESTS || bytes_before > QUEUE_BYTES_OF_FEW;
+}
+
 struct irc_request *irc_request_find(struct irc *irc, const char *nonce, const char *room)
 {
     LIST_FOREACH(it, &irc->requests)
     {
         struct irc_request *r = request_at(it);
-        bool matches = nonce != NULL ? strcmp(r->nonce, nonce) == 0 : strcmp(r->room, room) == 0;
-        if (matches && r->state == IRC_SENT) {
+        if (r->state != IRC_SENT) {
+            continue;
+        }
+        if (nonce != NULL ? strcmp(r->nonce, nonce) == 0
+                          : r->slash == NULL && strcmp(r->room, room) == 0) {
             return r;
         }
     }
@@ -92,87 +122,146 @@ struct irc_request *irc_request_find(struct irc *irc, const char *nonce, const c
 bool irc_request_repeat(struct irc *irc, struct irc_request *r, enum irc_state state,
                         int64_t wait_ms)
 {
-    if (r->attempts >= ATTEMPTS_MAX) {
+    if (state == IRC_FAILED && ++r->failures >= FAILURES_MAX) {
         return false;
     }
     r->state = state;
     r->has_failed |= state == IRC_FAILED;
+    r->was_paced |= state == IRC_PACED;
     r->due_ns = now_ns(irc) + (uint64_t)(wait_ms > 0 ? wait_ms : REPEAT_MS) * NS_PER_MS;
     return true;
 }
 
-/* --- Order --- */
+/* --- Running --- */
 
-/* Answers name only the nonce, so two requests with the same one don't run at once either. */
-static const struct irc_request *first_in_line(struct irc *irc, const struct irc_request *r)
+/* 0 also where another node runs the room's requests. Its refusal then has the time. */
+static int64_t pace_wait_ms(const struct irc *irc, const struct irc_request *r)
 {
-    struct list *it = irc->requests.next;
-    while (strcmp(request_at(it)->room, r->room) != 0 &&
-           strcmp(request_at(it)->nonce, r->nonce) != 0) {
-        it = it->next;
+    struct chat *chat = irc->conn->chat;
+    struct pace_sender sender = {.user = irc->conn->user, .room = r->room};
+    if (strcmp(r->type, "send") != 0 || chat->views == NULL || !name_valid(r->room) ||
+        sender.user[0] == '\0' || chat_is_away(chat, r->room) ||
+        standing_role(chat->views, r->room, sender.user, env_wall_ms(chat->env), &sender.role) !=
+            0) {
+        return 0;
     }
-    return request_at(it);
+    return pace_message_wait_ms(chat, &sender);
 }
 
-static void attempt(struct irc *irc, struct irc_request *r)
+/* Moderation has its own count, so that a burst of messages can't use it up. */
+static bool count_start(struct irc *irc, const struct irc_request *r)
 {
-    if (r->attempts == 0 && !irc_rooms_need(irc, r)) {
+    const uint64_t second = now_ns(irc) / (1000 * NS_PER_MS);
+    if (irc->started.second != second) {
+        irc->started = (struct irc_starts){.second = second};
+    }
+    unsigned *n = r->overtakes ? &irc->started.n_overtaking : &irc->started.n_others;
+    if (*n == CHAT_COMMANDS_PER_S_MAX) {
+        return false;
+    }
+    (*n)++;
+    return true;
+}
+
+/* False: the connection has used up the requests of this second. */
+static bool attempt(struct irc *irc, struct irc_request *r)
+{
+    const bool is_first = r->state == IRC_QUEUED;
+    if (is_first && !irc_rooms_need(irc, r)) {
         irc_request_free(irc, r);
-        return;
+        return true;
+    }
+    if (is_first && r->slash != NULL && !count_start(irc, r)) {
+        return false;
+    }
+    const int64_t wait_ms = pace_wait_ms(irc, r);
+    if (wait_ms > 0 && wait_ms <= IRC_PACE_MS_MAX) {
+        return irc_request_repeat(irc, r, IRC_PACED, wait_ms);
     }
     json_t *json = json_incref(r->json); /* its answer may come at once, and free it */
     r->state = IRC_SENT;
-    r->attempts++;
     r->due_ns = irc->registered ? now_ns(irc) + CHAT_HOLD_MS * NS_PER_MS : UINT64_MAX;
     conn_request(irc->conn, json);
     json_decref(json);
+    return true;
 }
 
-/* NULL: none may run now. */
-static struct irc_request *find_due(struct irc *irc, struct irc_turn *ret_turn)
+static bool has_paced_request(struct irc *irc)
 {
-    const uint64_t now = now_ns(irc);
-    *ret_turn = (struct irc_turn){.is_held = irc->request_bytes > QUEUE_BYTES, UINT64_MAX};
     LIST_FOREACH(it, &irc->requests)
     {
-        struct irc_request *r = request_at(it);
-        bool is_due = now >= r->due_ns;
-        if (r->state == IRC_SENT && (is_due || r->has_failed)) {
-            continue;
-        }
-        if (r->state == IRC_QUEUED && first_in_line(irc, r) != r) {
-            continue;
-        }
-        if (is_due) {
-            return r;
-        }
-        ret_turn->next_ns = MIN(ret_turn->next_ns, r->due_ns);
-        if (r->state != IRC_FAILED) {
-            ret_turn->is_held = true;
-            return NULL;
+        if (request_at(it)->was_paced) {
+            return true;
         }
     }
-    return NULL;
+    return false;
+}
+
+/* Lines are read ahead only of messages. So a notice about a line follows the answers to earlier
+ * joins and commands, unless those are slow. */
+static bool awaits_command(struct irc *irc)
+{
+    LIST_FOREACH(it, &irc->requests)
+    {
+        const struct irc_request *r = request_at(it);
+        if (r->state == IRC_SENT && !r->has_failed && now_ns(irc) < r->due_ns) {
+            return strcmp(r->type, "send") != 0;
+        }
+    }
+    return false;
+}
+
+static bool holds_lines(struct irc *irc)
+{
+    if (!irc->registered) {
+        return !list_empty(&irc->requests);
+    }
+    return awaits_command(irc) || irc->request_bytes > QUEUE_BYTES_MAX ||
+           (irc->request_bytes > QUEUE_BYTES && !has_paced_request(irc));
 }
 
 struct irc_turn irc_requests_run(struct irc *irc)
 {
     struct irc_turn turn;
-    for (struct irc_request *r; (r = find_due(irc, &turn)) != NULL;) {
-        attempt(irc, r);
+    for (struct irc_request *r; (r = irc_order_next(irc, now_ns(irc), &turn.next_ns)) != NULL;) {
+        if (!attempt(irc, r)) {
+            turn.next_ns = MIN(turn.next_ns, now_ns(irc) + TOO_FAST_MS * NS_PER_MS);
+            break;
+        }
     }
+    turn.is_held = holds_lines(irc);
     return turn;
 }
 
-bool irc_requests_have_all_failed(struct irc *irc)
+/* --- The end --- */
+
+void irc_requests_promise(struct irc *irc)
 {
     LIST_FOREACH(it, &irc->requests)
     {
-        if (!first_in_line(irc, request_at(it))->has_failed) {
-            return false;
-        }
+        request_at(it)->is_promised = true;
     }
-    return true;
+}
+
+void irc_requests_end(struct irc *irc)
+{
+    json_t *promised = json_array();
+    bool is_whole = true;
+    LIST_FOREACH_SAFE(it, next, &irc->requests)
+    {
+        struct irc_request *r = request_at(it);
+        bool changes_room = r->slash != NULL && strcmp(r->type, "holders") != 0;
+        if (r->is_promised && changes_room && !r->has_failed) {
+            is_whole &= json_array_append(promised, r->json) == 0;
+        }
+        irc_request_free(irc, r);
+    }
+    if (is_whole && json_array_size(promised) > 0) {
+        const struct post_order order = {
+            .token = irc->password, .peer = conn_peer(irc->conn), .requests = promised};
+        (void)post_start(irc->conn->chat, &order);
+    }
+    json_decref(promised);
 }
 
 void irc_describe(struct conn *c, const char *room, const void *person, size_t len)

@@ -29,7 +29,7 @@ void irc_room_failed(struct conn *c, const char *room)
         return;
     }
     if (json_object_size(irc->missing) + c->n_subs >= IRC_ROOMS_MAX) {
-        irc_notice(irc, room, "msg_rejected", "This connection has too many rooms.");
+        irc_room_refuse(irc, room, "msg_rejected", "This connection has too many rooms.");
         return;
     }
     if (irc->missing == NULL) {
@@ -42,6 +42,15 @@ void irc_room_failed(struct conn *c, const char *room)
     irc_notice(irc, room, "msg_room_unavailable",
                "This room is unavailable. You will join it when it is back.");
     irc_continue(irc);
+}
+
+/* The second notice has the only id that ends a join in both twurple and dank-twitch-irc. */
+void irc_room_refuse(struct irc *irc, const char *room, const char *id, const char *text)
+{
+    irc_notice(irc, room, id, text);
+    if ((irc->conn->format & FORMAT_TAGS) != 0) {
+        irc_notice(irc, room, "msg_channel_suspended", "You can't join this room.");
+    }
 }
 
 void irc_room_forget(struct irc *irc, const char *room)

@@ -43,10 +43,7 @@ void irc_close(struct conn *c)
         list_remove(&c->irc->link);
         env_timer_close(&c->irc->timer);
         bytes_close(&c->irc->in);
-        LIST_FOREACH_SAFE(it, next, &c->irc->requests)
-        {
-            irc_request_free(c->irc, list_entry(it, struct irc_request, link));
-        }
+        irc_requests_end(c->irc);
         json_decref(c->irc->missing);
         free(c->irc);
     }
@@ -137,15 +134,26 @@ static void run_text(struct irc *irc, char *text, size_t n)
     json_decref(valid);
 }
 
-static bool must_wait(struct irc *irc, size_t n)
+/* No rate limits a message that is refused without a request, so its address pays for the time. */
+static void run_line(struct irc *irc, char *text, size_t n, enum irc_line_turn turn)
+{
+    const uint64_t began_ns = env_now_ns(irc->conn->chat->env);
+    const size_t bytes_before = irc->request_bytes;
+    run_text(irc, text, n);
+    if (turn == IRC_LINE_QUEUES && irc->request_bytes == bytes_before) {
+        conn_charge(irc->conn, began_ns);
+    }
+}
+
+static enum irc_line_turn turn_of_line(struct irc *irc, size_t n)
 {
     char text[LINE_BYTES_MAX];
-    if (list_empty(&irc->requests)) {
-        return false;
+    if (list_empty(&irc->requests) && irc->conn->user[0] == '\0') {
+        return IRC_LINE_RUNS;
     }
     memcpy(text, irc->in.data, n);
     text[n - (n > 0 && text[n - 1] == '\r')] = '\0';
-    return irc_line_waits(irc, text);
+    return irc_line_turn(irc, text);
 }
 
 static void start_timer(struct irc *irc, uint64_t due_ns)
@@ -183,16 +191,17 @@ static void run_lines(struct irc *irc)
         if (end == NULL || n >= sizeof(text)) {
             break;
         }
-        if (must_wait(irc, n)) {
+        const enum irc_line_turn line_turn = turn_of_line(irc, n);
+        if (line_turn == IRC_LINE_WAITS) {
             turn.is_held = true;
         } else if (env_now_ns(env) - began_ns >= SCHEDULER_TURN_NS) {
             hold_lines(irc, &turn, NEXT_TURN_US);
-        } else if (conn_count(irc->conn) > CHAT_COMMANDS_PER_S_MAX) {
+        } else if (line_turn == IRC_LINE_RUNS && conn_count(irc->conn) > CHAT_COMMANDS_PER_S_MAX) {
             hold_lines(irc, &turn, TOO_FAST_US);
         } else {
             memcpy(text, irc->in.data, n);
             bytes_consume(&irc->in, n + 1);
-            run_text(irc, text, n);
+            run_line(irc, text, n, line_turn);
             turn = irc_requests_run(irc);
         }
     }
