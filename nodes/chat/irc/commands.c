@@ -103,17 +103,6 @@ static void on_membership(struct irc *irc, struct irc_line *line)
     }
 }
 
-static void queue_message(struct irc *irc, json_t *request, const struct slash *slash,
-                          const char *nonce)
-{
-    struct irc_request *r = irc_request_add(irc, json_incref(request), slash, nonce);
-    if (r != NULL && irc_request_overflows(irc, r)) {
-        irc_notice(irc, r->room, "msg_ratelimit",
-                   "This message was not sent, because too many wait already.");
-        irc_request_free(irc, r);
-    }
-}
-
 static void on_privmsg(struct irc *irc, struct irc_line *line)
 {
     const char *room = irc_name(line->params[0]);
@@ -133,7 +122,7 @@ static void on_privmsg(struct irc *irc, struct irc_line *line)
         request = json_with_field(request, "room", json_string(room));
         request =
             json_with_field(request, "reply_to", parent >= 0 ? json_integer(parent) : json_null());
-        queue_message(irc, request, slash, line->client_nonce);
+        (void)irc_request_add(irc, json_incref(request), slash, line->client_nonce);
     }
     json_decref(request);
 }

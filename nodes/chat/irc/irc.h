@@ -89,8 +89,6 @@ void irc_skip_event(struct conn *conn, const char *room, int64_t offset);
 struct irc_request *irc_request_add(struct irc *irc, json_t *json, const struct slash *slash,
                                     const char *nonce);
 void irc_request_free(struct irc *irc, struct irc_request *request);
-/* True when the queue has no place for this request, which was just added. */
-bool irc_request_overflows(struct irc *irc, const struct irc_request *request);
 /* The sent request with this nonce. With `nonce` NULL: the sent log-in, join or leave for this
  * room. NULL: there is none. */
 struct irc_request *irc_request_find(struct irc *irc, const char *nonce, const char *room);

@@ -23,13 +23,8 @@
 #define REQUEST_BYTES 256 /* charged for each, beside its text */
 #define NS_PER_MS     UINT64_C(1000000)
 
-/* With more than QUEUE_BYTES, no further line runs. But paced requests would hold the lines up for
- * minutes, so those run on, and the excess of messages is refused. A room with few messages may
- * use a reserve, and moderation another one. */
-#define QUEUE_BYTES        (256u << 10)
-#define QUEUE_BYTES_OF_FEW (QUEUE_BYTES + (64u << 10))
-#define QUEUE_BYTES_MAX    (QUEUE_BYTES_OF_FEW + (64u << 10))
-#define FEW_REQUESTS       16
+/* With more, no further line runs, so a fast writer is slowed down and loses nothing. */
+#define QUEUE_BYTES (256u << 10)
 
 static uint64_t now_ns(const struct irc *irc)
 {
@@ -87,20 +82,6 @@ void irc_request_free(struct irc *irc, struct irc_request *r)
     bytes_close(&r->person);
     json_decref(r->json);
     free(r);
-}
-
-bool irc_request_overflows(struct irc *irc, const struct irc_request *r)
-{
-    const size_t bytes_before = irc->request_bytes - cost_of(r);
-    size_t n_of_room = 0;
-    if (r->overtakes || bytes_before <= QUEUE_BYTES) {
-        return false;
-    }
-    LIST_FOREACH(it, &irc->requests)
-    {
-        n_of_room += request_at(it)->room_hash == r->room_hash;
-    }
-    return n_of_room > FEW_REQUESTS || bytes_before > QUEUE_BYTES_OF_FEW;
 }
 
 struct irc_request *irc_request_find(struct irc *irc, const char *nonce, const char *room)
@@ -186,17 +167,6 @@ static bool attempt(struct irc *irc, struct irc_request *r)
     return true;
 }
 
-static bool has_paced_request(struct irc *irc)
-{
-    LIST_FOREACH(it, &irc->requests)
-    {
-        if (request_at(it)->was_paced) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Lines are read ahead only of messages. So a notice about a line follows the answers to earlier
  * joins and commands, unless those are slow. */
 static bool awaits_command(struct irc *irc)
@@ -216,8 +186,7 @@ static bool holds_lines(struct irc *irc)
     if (!irc->registered) {
         return !list_empty(&irc->requests);
     }
-    return awaits_command(irc) || irc->request_bytes > QUEUE_BYTES_MAX ||
-           (irc->request_bytes > QUEUE_BYTES && !has_paced_request(irc));
+    return awaits_command(irc) || irc->request_bytes > QUEUE_BYTES;
 }
 
 struct irc_turn irc_requests_run(struct irc *irc)
