@@ -222,14 +222,9 @@ static void announce_gifts(struct writer *w, const json_t *e)
     w->start = w->out->len;
 }
 
-/* tmi.js and twurple, which use the WebSocket, log a warning for an id that Twitch lacks. Both
- * accept this one without doing anything else. */
-#define HARMLESS_NOTICE "cmds_available"
-
 static void on_tip(struct writer *w, const json_t *e)
 {
-    irc_put_tag(w->out, "msg-id", (w->format & FORMAT_RAW) != 0 ? "tip" : HARMLESS_NOTICE);
-    irc_put_tag(w->out, "weir-kind", "tip");
+    irc_put_tag(w->out, "msg-id", "tip");
     if (json_object_get(e, "minor") != NULL) {
         bool is_anonymous = json_is_true(json_object_get(e, "anonymous"));
         irc_put_tag(w->out, "login", is_anonymous ? "" : text_of(e, "user"));
