@@ -15,21 +15,6 @@ const char *member_text(const json_t *json, const char *name)
     return text != NULL && strlen(text) == json_string_length(value) ? text : NULL;
 }
 
-bool member_number(const json_t *json, const char *name, int64_t min, int64_t max, int64_t absent,
-                   int64_t *ret_value)
-{
-    const json_t *value = json_object_get(json, name);
-    if (value == NULL || json_is_null(value)) {
-        *ret_value = absent;
-        return true;
-    }
-    if (!json_is_integer(value)) {
-        return false;
-    }
-    *ret_value = json_integer_value(value);
-    return *ret_value >= min && *ret_value <= max;
-}
-
 /* Leaves *names behind the name. NULL: there is no more. */
 static const ProtobufCFieldDescriptor *next_field(const char **names, const ProtobufCMessage *m)
 {

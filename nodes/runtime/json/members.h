@@ -12,9 +12,6 @@
 
 /* "" when absent; NULL when it is not a string, or contains NUL. */
 const char *member_text(const json_t *json, const char *name);
-/* False when it is not a whole number in [min, max]. Absent: `absent`. */
-bool member_number(const json_t *json, const char *name, int64_t min, int64_t max, int64_t absent,
-                   int64_t *ret_value);
 /* Takes the fields that the message has, except deferred ones. False: one has the wrong type, or is
  * required and absent. Texts are borrowed. `list` is the memory for one repeated text field. */
 bool members_take(const json_t *json, const struct field *fields, ProtobufCMessage *message,

@@ -6,6 +6,8 @@ export interface Refusal {
   message: string;
   /** Time to wait, when that is the reason. */
   retry_ms?: number;
+  /** Of `banned`: the moderator's reason. */
+  reason?: string;
 }
 
 export interface Joined {

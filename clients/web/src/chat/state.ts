@@ -13,8 +13,7 @@ const SHORT_WAIT_MS = 2000;
 export function refusalText(why: Refusal): string {
   const known = t.refusals[why.code] ?? (readsEnglish() ? undefined : t.chatErrors[why.code]);
   if (known === undefined) return why.message.charAt(0).toUpperCase() + why.message.slice(1);
-  const [, reason] = (why.code === 'banned' && /: (.+)/.exec(why.message)) || [];
-  return reason === undefined ? known : `${known} ${t.reason}: ${reason}`;
+  return why.reason ? `${known} ${t.reason}: ${why.reason}` : known;
 }
 
 export class RoomState {

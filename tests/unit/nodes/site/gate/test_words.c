@@ -10,7 +10,6 @@
 
 #include "nodes/chat/irc/slash.h"
 #include "nodes/chat/sample.h"
-#include "nodes/runtime/json/members.h"
 #include "nodes/site/gate/filter.h"
 #include "nodes/site/gate/words.h"
 
@@ -111,11 +110,13 @@ static void commands__take_durations(void **state)
     EACH(i, rows)
     {
         json_t *request = NULL;
-        int64_t seconds = -1;
         assert_non_null(slash_parse(rows[i].text, "demo", &request));
-        assert_true(member_number(request, "value", 0, INT64_MAX, -1, &seconds));
-        assert_true(member_number(request, "seconds", 0, INT64_MAX, seconds, &seconds));
-        assert_int_equal(seconds, rows[i].seconds);
+        const json_t *seconds = json_object_get(request, "seconds");
+        if (seconds == NULL) {
+            seconds = json_object_get(request, "value");
+        }
+        assert_true(seconds == NULL || json_is_integer(seconds));
+        assert_int_equal(seconds != NULL ? json_integer_value(seconds) : -1, rows[i].seconds);
         json_decref(request);
     }
 }
