@@ -367,9 +367,11 @@ void conn_message(void *data, struct ws_conn *ws, const uint8_t *text, size_t n,
         ws_close(c->ws, 1008, "too many commands");
         return;
     }
+    const uint64_t began_ns = env_now_ns(c->chat->env);
     json_t *json = binary ? NULL : json_load_request(text, n, &where);
     if (is_too_fast(c, json)) {
         json_decref(json);
+        conn_charge(c, began_ns); /* the rate has not prevented its parsing */
         return;
     }
     if (binary) {
