@@ -193,13 +193,18 @@ static void check_key(struct api_request *req)
     }
 }
 
+static const struct field offer_fields[] = {SMALL_FILE("sdp", "application/sdp"),
+                                            OPTIONAL("backup", STRING),
+                                            OPTIONAL("channel", STRING),
+                                            {0}};
+
 /* Starts the request again, with the right that a new stream key needs. A pass is enough, because
  * the session ends with it. */
 static void check_login(struct api_request *req, const char *channel)
 {
-    static const struct field sdp[] = {SMALL_FILE("sdp", "application/sdp"), {0}};
-    static const struct endpoint row = API_ROW("POST", WHIP_PATH, API_OWNER, AT_ANY, NO_PURGE,
-                                               offer_to_nodes, sdp, "201 " SDP, "", .pass = true);
+    static const struct endpoint row =
+        API_ROW("POST", WHIP_PATH, API_OWNER, AT_ANY, NO_PURGE, offer_to_nodes, offer_fields,
+                "201 " SDP, "", .pass = true);
     struct endpoint_call call = {.role = req->api, .endpoint = &row};
     api_name_parse(channel, call.name);
     if (call.name[0] == '\0') {
@@ -298,10 +303,7 @@ static void patch_session(struct api_request *req)
 
 const struct endpoint api_whip[] = {
     API_ROW(
-        "POST", WHIP_PATH, API_ANYONE, AT_ANY, NO_PURGE, post_offer,
-        TAKES(SMALL_FILE("sdp", "application/sdp"), OPTIONAL("backup", STRING),
-              OPTIONAL("channel", STRING)),
-        "201 " SDP,
+        "POST", WHIP_PATH, API_ANYONE, AT_ANY, NO_PURGE, post_offer, offer_fields, "201 " SDP,
         "starts a WHIP session, with the stream key as bearer token, or as the owner of `channel`",
         .guard = GUARD_NONE),
     API_ROW("OPTIONS", WHIP_PATH, API_ANYONE, AT_ANY, NO_PURGE, describe, NULL, "200",
