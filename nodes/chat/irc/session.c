@@ -134,15 +134,19 @@ static void run_text(struct irc *irc, char *text, size_t n)
     json_decref(valid);
 }
 
-/* No rate limits a message that is refused without a request, so its address pays for the time. */
-static void run_line(struct irc *irc, char *text, size_t n, enum irc_line_turn turn)
+/* No rate limits a message that is refused without a request, so its address pays for the time.
+ * That includes the walk through the queue, which can take far longer than the line. */
+static struct irc_turn run_line(struct irc *irc, char *text, size_t n, enum irc_line_turn turn)
 {
     const uint64_t began_ns = env_now_ns(irc->conn->chat->env);
     const size_t bytes_before = irc->request_bytes;
     run_text(irc, text, n);
-    if (turn == IRC_LINE_QUEUES && irc->request_bytes == bytes_before) {
+    const bool is_refused = turn == IRC_LINE_QUEUES && irc->request_bytes == bytes_before;
+    const struct irc_turn next = irc_requests_run(irc);
+    if (is_refused) {
         conn_charge(irc->conn, began_ns);
     }
+    return next;
 }
 
 static enum irc_line_turn turn_of_line(struct irc *irc, size_t n)
@@ -201,8 +205,7 @@ static void run_lines(struct irc *irc)
         } else {
             memcpy(text, irc->in.data, n);
             bytes_consume(&irc->in, n + 1);
-            run_line(irc, text, n, line_turn);
-            turn = irc_requests_run(irc);
+            turn = run_line(irc, text, n, line_turn);
         }
     }
     if (irc->in.len == 0) {
