@@ -33,6 +33,13 @@ test('20 rooms share a connection, and each gets its own events, unsampled', asy
   assert.ok(cluster.sent('join').every(({ sample }) => sample === false));
 });
 
+test('a room that is opened later knows its user, and asks for its pace', async (t) => {
+  const { cluster, pass, site } = await inRoom(t);
+  const lake = site.room('lake');
+  await pass(50);
+  assert.deepEqual([lake.user, cluster.sent('state').at(-1).room], ['bot', 'lake']);
+});
+
 test('a room can be open twice, and closing one leaves the other', async (t) => {
   const { cluster, pass, site, room, seen } = await inRoom(t);
   const again = site.room('river').on('message', ({ text }) => seen.push(`again ${text}`));
@@ -102,6 +109,7 @@ test('a token without the scope for chat reads, and a message says why it fails'
   const room = site.room('river');
   await room.ready;
   await assert.rejects(room.send('a'), { code: 'forbidden' });
+  await assert.rejects(site.room('lake').send('a'), { code: 'forbidden' });
 });
 
 test('a request that could block the outbox or ban for ever is not sent', async (t) => {

@@ -46,6 +46,8 @@ export class Connection {
   /** Answers for these rooms may still arrive on this socket. */
   private readonly left = new Set<string>();
   private readonly throttle = new Throttle((text) => this.socket?.send(text));
+  /** The answer to `auth` on this socket, for the rooms that are added later. */
+  private authAnswer: Answer | undefined;
   private beat: Heartbeat | undefined;
   private tries = 0;
   private retry: ReturnType<typeof setTimeout> | undefined;
@@ -79,7 +81,9 @@ export class Connection {
 
   add(member: Member): void {
     this.members.set(member.room, member);
-    if (this.isOpen) member.opened();
+    if (!this.isOpen) return;
+    if (this.authAnswer) member.answer(this.authAnswer);
+    member.opened();
   }
 
   /** The connection ends with its last room. */
@@ -108,6 +112,7 @@ export class Connection {
     this.servers.connecting?.();
     this.from = this.destination();
     this.isAuthed = false;
+    this.authAnswer = undefined;
     this.left.clear();
     const beat = new Heartbeat(
       () => this.tell({ type: 'ping' }),
@@ -212,6 +217,9 @@ export class Connection {
     if (answer.type === 'welcome') this.node = answer.node;
     if (answer.type === 'authed') this.isAuthed = true;
     if (answer.type === 'error' && this.mend(answer, answer.nonce)) return;
+    const isForbidden = answer.type === 'error' && answer.code === 'forbidden';
+    if (answer.type === 'authed' || (isForbidden && answer.nonce === AUTH_NONCE))
+      this.authAnswer = answer;
     for (const member of this.recipients(answer)) member.answer(answer);
   }
 
