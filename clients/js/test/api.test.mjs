@@ -123,6 +123,12 @@ test('a wrong address, token or path is refused before any request', async (t) =
   assert.equal(w.origins.size, 0);
 });
 
+test('a number that JSON would turn into null is refused before any request', async (t) => {
+  const w = world(t, [reply({})]);
+  const { code } = await w.ask('PUT', '/api/channels/river/bans/ann', { seconds: Number('10m') });
+  assert.deepEqual([code, w.origins.size], ['malformed', 0]);
+});
+
 for (const next of [null, '', undefined]) {
   test(`a list follows its pages, also empty ones, up to next: ${next}`, async (t) => {
     const pages = [

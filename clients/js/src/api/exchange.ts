@@ -1,4 +1,5 @@
 // One request to one node, and its response as a result.
+import { WeirError } from '../error.js';
 import type { Network } from '../net/network.js';
 import type { Failure } from './generated.js';
 
@@ -84,7 +85,13 @@ export async function exchange<T>(
   return { ok: true, value: (response.status === 204 ? {} : await response.json()) as T };
 }
 
+/** JSON turns NaN into null, which counts as absent. A ban would then be permanent. */
+function finite(name: string, value: unknown): unknown {
+  if (typeof value !== 'number' || Number.isFinite(value)) return value;
+  throw new WeirError({ code: 'malformed', message: `${name} must be a number, but is ${value}` });
+}
+
 /** A Blob goes as it is, and any other body as JSON. */
 export function encode(body: object | undefined): Blob | string | undefined {
-  return body === undefined || body instanceof Blob ? body : JSON.stringify(body);
+  return body === undefined || body instanceof Blob ? body : JSON.stringify(body, finite);
 }
