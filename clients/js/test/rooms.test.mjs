@@ -168,6 +168,12 @@ test('close sends what waits, and then lets the program exit', () => {
   assert.deepEqual([status, stdout], [0, 'a,b false\n']);
 });
 
+test('close also waits for a change that was made with ask', async (t) => {
+  const { cluster, pass, site, room } = await inRoom(t);
+  await Promise.all([room.ask('clear'), site.close(), pass(50)]);
+  assert.deepEqual([cluster.texts(), cluster.open()], [['clear'], []]);
+});
+
 test('close gives up after 30 s, and says what was not sent', async (t) => {
   const { cluster, pass, site, room } = await inRoom(t);
   for (const node of ['n3', 'n2', 'n1']) cluster.set(node, 'dead');

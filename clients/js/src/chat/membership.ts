@@ -101,8 +101,8 @@ export class Membership implements Member {
     return asked;
   }
 
-  /** Leaves the room as soon as the outbox is empty, and after 30 s in any case. */
-  leave(): Promise<void> {
+  /** Leaves the room once `changes` have ended and the outbox is empty, or else after 30 s. */
+  leave(changes: Promise<unknown>[] = []): Promise<void> {
     return new Promise((done) => {
       const end = () => {
         clearTimeout(timer);
@@ -110,10 +110,14 @@ export class Membership implements Member {
         done();
       };
       const timer = setTimeout(end, LEAVING_MS);
-      this.leaveIfEmpty = () => {
-        if (this.outbox.size === 0) end();
+      const watchOutbox = () => {
+        this.leaveIfEmpty = () => {
+          if (this.outbox.size === 0) end();
+        };
+        this.leaveIfEmpty();
       };
-      this.leaveIfEmpty();
+      if (changes.length === 0) watchOutbox();
+      else void Promise.allSettled(changes).then(watchOutbox);
     });
   }
 

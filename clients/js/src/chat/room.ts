@@ -62,7 +62,8 @@ export class Room {
   private readonly listeners: Listeners;
   private readonly commands = new Map<Entry, Promised<Ack>>();
   private readonly awaitingJoin: Promised<void>[] = [];
-  private asking = 0;
+  /** The open requests of `ask`, and their types. */
+  private readonly asking = new Map<Promise<unknown>, string>();
   private hasBeenJoined = false;
   private isConnected = false;
   /** A token without the scope for chat only reads. */
@@ -162,13 +163,17 @@ export class Room {
 
   /** Any other request. At a site before 0.6, a change whose answer is lost is not repeated. */
   ask<T = Ack>(type: string, fields: object = {}): Promise<T> {
-    this.asking++;
-    return this.askRepeatedly<T>(type, fields).finally(() => this.asking--);
+    const asked = this.askRepeatedly<T>(type, fields);
+    this.asking.set(asked, type);
+    return asked.finally(() => this.asking.delete(asked));
   }
 
   /** No more events come. What waits to be sent gets up to 30 s, and is rejected after that. */
   close(): Promise<void> {
-    this.closing ??= this.membership.leave().then(() => {
+    const changes = [...this.asking].flatMap(([asked, type]) =>
+      READS.includes(type) ? [] : [asked],
+    );
+    this.closing ??= this.membership.leave(changes).then(() => {
       this.ready.catch(() => undefined);
       this.end(CLOSED);
     });
@@ -244,7 +249,7 @@ export class Room {
   /** The error must reach somebody. If nobody waits for it, it is an unhandled rejection. */
   private fail(why: Refusal): void {
     if (this.ending) return;
-    const isAwaited = this.commands.size > 0 || this.asking > 0;
+    const isAwaited = this.commands.size > 0 || this.asking.size > 0;
     const error = this.end({ ...why, message: `room ${this.name}: ${why.message}` });
     if (this.listeners.emit('error', error) || isAwaited || this.closing)
       this.ready.catch(() => undefined);
