@@ -135,7 +135,6 @@ export class Site {
     if (typeof name !== 'string' || name === '') throw new TypeError('a room needs a name');
     const WebSocket = this.options.WebSocket ?? (globalThis.WebSocket as SocketClass | undefined);
     if (!WebSocket) throw new TypeError(NO_WEBSOCKET);
-    if (!this.rooms) void this.warnIfSilent();
     this.rooms ??= new Rooms({
       nodes: this.nodes,
       network: this.network,
@@ -200,13 +199,6 @@ export class Site {
     const isAtRisk = !mayRepeat && nodes.origins.count > 1;
     if (isAtRisk && !(await nodes.answers(node))) await nodes.origins.failed(node);
     return this.node;
-  }
-
-  /** Rooms wait for a site that is down, so a mistyped address would go unnoticed. */
-  private async warnIfSilent(): Promise<void> {
-    await this.learn();
-    if (this.learntAt === -Infinity && !this.closing)
-      console.warn(`weir-client: no Weir site answers at ${this.url}; the rooms keep trying`);
   }
 
   /** Only the first list of nodes is waited for. */

@@ -138,6 +138,15 @@ test('a site that does not answer at first causes one warning, and is waited for
   assert.equal(warn.mock.callCount(), 1);
 });
 
+test('so does an address that answers requests, but has no chat', async (t) => {
+  const warn = t.mock.method(console, 'warn', () => undefined);
+  const { cluster, pass, site } = world(t, { fetch: async () => ({ ok: false, status: 404 }) });
+  cluster.set('n1', 'dead');
+  site.room('river');
+  await pass(20_000);
+  assert.equal(warn.mock.callCount(), 1);
+});
+
 test('a wrong token ends a program that does not listen for errors', () => {
   const { status, stderr } = runBot("site.room('river')", "{ token: 'wrong' }");
   assert.equal(status, 1);

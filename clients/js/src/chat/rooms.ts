@@ -18,8 +18,9 @@ export interface RoomsOptions {
 }
 
 const REFRESH_MS = 60_000;
+const FAILURES_UNTIL_WARNING = 2;
 
-function serversOf({ nodes, WebSocket, learn }: RoomsOptions): Servers {
+function serversOf({ nodes, WebSocket, learn }: RoomsOptions, noteFailure: () => void): Servers {
   const others = (from: string) => nodes.origins.list().filter((other) => other !== from);
   return {
     WebSocket,
@@ -27,7 +28,10 @@ function serversOf({ nodes, WebSocket, learn }: RoomsOptions): Servers {
     usual: () => nodes.origins.current,
     others,
     candidates: others,
-    failed: (from) => nodes.origins.failed(from),
+    failed: (from) => {
+      noteFailure();
+      return nodes.origins.failed(from);
+    },
     stalled: (from) => void nodes.origins.suspect(from),
   };
 }
@@ -35,6 +39,7 @@ function serversOf({ nodes, WebSocket, learn }: RoomsOptions): Servers {
 export class Rooms {
   private readonly rooms = new Set<Room>();
   private connections: Connection[] = [];
+  private failures = 0;
   private refresh: ReturnType<typeof setTimeout> | undefined;
 
   constructor(private readonly options: RoomsOptions) {}
@@ -59,11 +64,20 @@ export class Rooms {
   private connectionFor(room: string): Connection {
     const shared = this.connections.find((connection) => connection.hasPlaceFor(room));
     if (shared) return shared;
-    const connection = new Connection(serversOf(this.options), this.options.token);
+    const servers = serversOf(this.options, () => this.warnIfSilent());
+    const connection = new Connection(servers, this.options.token);
     this.connections.push(connection);
     // A room that is ready must survive the loss of its node, so the others are learnt first.
     void this.options.learn().then(() => connection.open());
     return connection;
+  }
+
+  /** Rooms wait for a site that is down, so a mistyped address would go unnoticed. */
+  private warnIfSilent(): void {
+    const hasAnswered = this.connections.some(({ node }) => node !== '');
+    if (hasAnswered || ++this.failures !== FAILURES_UNTIL_WARNING) return;
+    const { current } = this.options.nodes.origins;
+    console.warn(`weir-client: no Weir site answers at ${current}/chat; the rooms keep trying`);
   }
 
   private forget(room: Room): void {
