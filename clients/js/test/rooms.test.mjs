@@ -126,6 +126,12 @@ test('a request that could block the outbox or ban for ever is not sent', async 
   assert.deepEqual(cluster.texts(), ['a']);
 });
 
+test('a ban takes a name with capitals, as people type it', async (t) => {
+  const { cluster, room } = await inRoom(t);
+  await Promise.all([room.ban('Ann'), room.unban('Ann')]);
+  assert.deepEqual([cluster.sent('ban')[0].user, cluster.sent('unban')[0].user], ['ann', 'ann']);
+});
+
 test('a site that does not answer at first causes one warning, and is waited for', async (t) => {
   const warn = t.mock.method(console, 'warn', () => undefined);
   const { cluster, pass, site } = world(t);

@@ -127,11 +127,11 @@ export class Room {
     user: string,
     options: Pick<Command, 'seconds' | 'reason' | 'must_exist'> = {},
   ): Promise<Ack> {
-    return this.do({ type: 'ban', user }, options);
+    return this.do({ type: 'ban', user: user.toLowerCase() }, options);
   }
 
   unban(user: string, options: Pick<Command, 'timeout'> = {}): Promise<Ack> {
-    return this.do({ type: 'unban', user }, options);
+    return this.do({ type: 'unban', user: user.toLowerCase() }, options);
   }
 
   /** Deletes the message at this offset. */
