@@ -121,19 +121,20 @@ static void on_output(void *data, const struct bytes *json)
     env_timer_start(&p->timer, 0, take_answer);
 }
 
-/* The others are limited by the requests that wait for them. */
-static bool has_room_for_unattended(struct chat *chat, const struct post_order *order)
+/* Posts with `done` are limited by the requests that wait for them. */
+bool post_has_place(struct chat *chat, const char *token, size_t n_requests)
 {
-    size_t n_requests = json_array_size(order->requests), n_of_token = 0;
+    size_t n_of_token = 0;
     LIST_FOREACH(it, &chat->posts)
     {
         const struct post *p = list_entry(it, struct post, link);
         if (p->done == NULL) {
             n_requests += json_array_size(p->requests);
-            n_of_token += strcmp(p->token, order->token) == 0;
+            n_of_token += strcmp(p->token, token) == 0;
         }
     }
-    return n_requests <= UNATTENDED_REQUESTS_MAX && n_of_token < UNATTENDED_PER_TOKEN_MAX;
+    return !chat->stopping && n_requests <= UNATTENDED_REQUESTS_MAX &&
+           n_of_token < UNATTENDED_PER_TOKEN_MAX;
 }
 
 int post_start(struct chat *chat, const struct post_order *order)
@@ -141,7 +142,8 @@ int post_start(struct chat *chat, const struct post_order *order)
     if (chat->stopping) {
         return WEIR_ECLOSED;
     }
-    if (order->done == NULL && !has_room_for_unattended(chat, order)) {
+    if (order->done == NULL &&
+        !post_has_place(chat, order->token, json_array_size(order->requests))) {
         return WEIR_EBUSY;
     }
     struct post *p = calloc(1, sizeof(*p));

@@ -18,8 +18,9 @@ struct post_order {
     void *data;
 };
 
-/* WEIR_EBUSY: too many requests without `done` wait, of this token or of all. WEIR_ECLOSED,
- * WEIR_ENOMEM. */
+/* Whether a post without `done` can start now. Too many may wait, of this token or of all. */
+bool post_has_place(struct chat *chat, const char *token, size_t n_requests);
+/* WEIR_EBUSY: it has no place. WEIR_ECLOSED, WEIR_ENOMEM. */
 int post_start(struct chat *chat, const struct post_order *order);
 
 /* Serves the call `chat_send`. */

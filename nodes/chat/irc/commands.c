@@ -185,6 +185,9 @@ enum irc_line_turn irc_line_turn(struct irc *irc, char *text)
         strcasecmp(command, "PONG") == 0) {
         return IRC_LINE_RUNS;
     }
+    if (strcasecmp(command, "PING") == 0 && !irc_requests_can_promise(irc)) {
+        return IRC_LINE_WAITS;
+    }
     bool may_run =
         strcasecmp(command, "QUIT") == 0 ? list_empty(&irc->requests) : irc_order_is_at_rest(irc);
     return may_run ? IRC_LINE_RUNS : IRC_LINE_WAITS;

@@ -103,6 +103,8 @@ struct irc_turn {
 struct irc_turn irc_requests_run(struct irc *irc);
 /* A PONG tells the client that its earlier lines will run, even if it closes now. */
 void irc_requests_promise(struct irc *irc);
+/* False: the paced ones could not outlive the connection, so the PONG must wait for them. */
+bool irc_requests_can_promise(struct irc *irc);
 /* The connection closes. Promised requests go on without it. */
 void irc_requests_end(struct irc *irc);
 /* Keeps the members of person_put for the USERSTATE of the join that waits for this room. */

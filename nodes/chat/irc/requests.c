@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/logging.h"
 #include "nodes/chat/admission/pace.h"
 #include "nodes/chat/http/post.h"
 #include "nodes/chat/irc/order.h"
@@ -204,6 +205,18 @@ struct irc_turn irc_requests_run(struct irc *irc)
 
 /* --- The end --- */
 
+bool irc_requests_can_promise(struct irc *irc)
+{
+    size_t n_requests = 0;
+    bool has_paced = false;
+    LIST_FOREACH(it, &irc->requests)
+    {
+        n_requests++;
+        has_paced |= request_at(it)->was_paced && !request_at(it)->has_failed;
+    }
+    return !has_paced || post_has_place(irc->conn->chat, irc->password, n_requests);
+}
+
 void irc_requests_promise(struct irc *irc)
 {
     LIST_FOREACH(it, &irc->requests)
@@ -225,10 +238,15 @@ void irc_requests_end(struct irc *irc)
         }
         irc_request_free(irc, r);
     }
+    int rc = is_whole ? 0 : WEIR_ENOMEM;
     if (is_whole && json_array_size(promised) > 0) {
         const struct post_order order = {
             .token = irc->password, .peer = conn_peer(irc->conn), .requests = promised};
-        (void)post_start(irc->conn->chat, &order);
+        rc = post_start(irc->conn->chat, &order);
+    }
+    if (rc != 0) {
+        log_warn("record_lost", "what=\"%s\" reason=\"%s\"", "IRC lines before a PONG",
+                 error_name(rc));
     }
     json_decref(promised);
 }

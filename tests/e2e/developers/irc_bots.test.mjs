@@ -68,6 +68,19 @@ for (const place of ['node', 'relay']) {
   });
 }
 
+test('a script that sends, pings and closes again and again loses nothing', async (t) => {
+  const { owner } = await openRoom(t, cluster, 'cron');
+  const { token } = await account(cluster, 'cron_job');
+  for (const text of range(7)) {
+    const bot = openBot(t, 'node', token);
+    bot.say(`PRIVMSG #cron :${text}`, 'PING :done');
+    await bot.sees(/ :done\r\n/);
+    bot.close();
+  }
+  await until('all messages', () => textsIn(owner).length === 7);
+  assert.deepEqual(textsIn(owner).sort(), range(7));
+});
+
 async function openTmi(t, { name, token }) {
   const client = new tmi.Client({
     connection: { server: HOST, port: httpPort, secure: false, reconnect: false },
