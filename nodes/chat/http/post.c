@@ -8,12 +8,14 @@
 #include "net/json/text.h"
 #include "nodes/chat/link/remote.h"
 #include "nodes/runtime/calls/calls.h"
+#include "nodes/runtime/json/build.h"
 #include "nodes/runtime/json/members.h"
 #include "proto/calls/chat.pb-c.h"
 
 #define UNATTENDED_REQUESTS_MAX  65536
 #define UNATTENDED_PER_TOKEN_MAX 4 /* posts */
 #define FAILURES_MAX             10
+#define OVER_BUDGET_MS           1000
 #define REPEAT_US                500000
 
 struct post {
@@ -48,8 +50,9 @@ static void finish(struct post *p)
 static void attempt(struct env_timer *timer)
 {
     struct post *p = timer->data;
-    json_t *request = p->is_logged_in ? json_incref(json_array_get(p->requests, p->next))
-                                      : json_pack("{s:s, s:s}", "type", "auth", "token", p->token);
+    json_t *request = p->is_logged_in
+                          ? json_incref(json_array_get(p->requests, p->next))
+                          : JSON_OBJECT(JSON_TEXT("type", "auth"), JSON_TEXT("token", p->token));
     json_decref(p->answer);
     p->answer = NULL;
     if (request == NULL) {
@@ -191,12 +194,29 @@ static json_t *requests_of(const Weir__ChatSendRequest *m)
         json_decref(send);
         return NULL;
     }
-    return json_pack("[o]", send);
+    return JSON_LIST(JSON_TAKE(NULL, send));
+}
+
+/* A post has no connection that could rest, so it is refused instead (conn_charge). */
+static bool refuse_over_budget(struct chat *chat, struct incoming *in, const char *peer)
+{
+    if (http_budget_left(&chat->history, http_budget_address(peer), env_now_ns(chat->env))) {
+        return false;
+    }
+    json_t *error = JSON_OBJECT(JSON_TEXT("type", "error"), JSON_TEXT("code", "rate_limited"),
+                                JSON_TEXT("message", "this address has used too much time"),
+                                JSON_INT("retry_ms", OVER_BUDGET_MS));
+    reply(in, error);
+    json_decref(error);
+    return true;
 }
 
 static void on_call(void *chat, struct incoming *in, const void *message)
 {
     const Weir__ChatSendRequest *m = message;
+    if (refuse_over_budget(chat, in, m->peer)) {
+        return;
+    }
     const struct post_order order = {m->token, m->peer, requests_of(m), reply, in};
     int rc = order.requests != NULL ? post_start(chat, &order) : WEIR_EINVAL;
     json_decref(order.requests);
