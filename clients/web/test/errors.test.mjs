@@ -17,6 +17,7 @@ const PATTERNS = [
 /** Only encoders, commands and other programs get these. */
 const NOT_IN_FORMS = [
   'bad_json',
+  'in_progress',
   'in_trash',
   'media_type',
   'no_ice_restart',
@@ -24,6 +25,7 @@ const NOT_IN_FORMS = [
   'not_live',
   'not_restored',
   'offset',
+  'response_lost',
   'signature',
   'too_many_rooms',
   'version',
