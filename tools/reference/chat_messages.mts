@@ -103,7 +103,8 @@ export function chatMessages(): Output[] {
         'The [protocol](../chat.md) explains log-in, resuming, limits and error codes. `?` marks ' +
           'optional fields. Each request has its name in `type`, and may have a `nonce`, which ' +
           'the response repeats. A request about a room may have a ' +
-          `[\`ticket\`](../audience.md#tickets). Any request can get ${md.linkTo('ErrorResponse')}.`,
+          '[`ticket`](../audience.md#tickets). ' +
+          `Any request can get ${md.linkTo('ErrorResponse')}.`,
       ),
       md.heading(2, 'Requests'),
       ...requests.map(describeRequest),

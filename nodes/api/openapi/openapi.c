@@ -167,12 +167,12 @@ static json_t *tags_json(void)
 
 static json_t *info_json(void)
 {
-    return JSON_OBJECT(
-        JSON_TEXT("title", "Weir"), JSON_TEXT("version", "1"),
-        JSON_TEXT("description", "The HTTP API of a Weir site. People can browse it at `/-/api`. "
+    return JSON_OBJECT(JSON_TEXT("title", "Weir"), JSON_TEXT("version", "1"),
+                       JSON_TEXT("description",
+                                 "The HTTP API of a Weir site. People can browse it at `/-/api`. "
                                  "`/api/asyncapi.json` describes the WebSocket of its chat."),
-        JSON_TAKE("license", JSON_OBJECT(JSON_TEXT("name", "Apache License 2.0"),
-                                         JSON_TEXT("identifier", "Apache-2.0"))));
+                       JSON_TAKE("license", JSON_OBJECT(JSON_TEXT("name", "Apache License 2.0"),
+                                                        JSON_TEXT("identifier", "Apache-2.0"))));
 }
 
 /* The caller frees `root`. */

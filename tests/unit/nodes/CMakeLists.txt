@@ -97,5 +97,5 @@ weir_test(relay_cores SOURCES test_relay_cores.c ${CMAKE_SOURCE_DIR}/nodes/relay
   PKGS jansson libuv LIBS -Wl,--wrap=env_now_ns)
 target_include_directories(test_relay_cores PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_main)
 weir_test(json_duration SOURCES runtime/test_json_duration.c DEPS nodes/shared net base PKGS jansson)
-weir_test(first_names SOURCES runtime/test_first_names.c DEPS nodes/shared base)
+weir_test(first_names SOURCES runtime/test_first_names.c DEPS nodes/shared views base)
 weir_test(json_build SOURCES runtime/test_json_build.c DEPS nodes/shared net base PKGS jansson)
