@@ -1,13 +1,15 @@
 #include "nodes/chat/admission/repeat.h"
 
+#include <ctype.h>
 #include <stdlib.h>
 
 #include "net/json/text.h"
 #include "nodes/chat/link/remote.h"
 #include "views/receipts/receipts.h"
 
-/* A shorter nonce may be a counter, which a restarted program uses again for an equal request. */
+/* A restarted program may use a shorter nonce again for an equal request. */
 #define RANDOM_NONCE_BYTES 16
+#define COUNTER_BYTES_MAX  7
 
 /* VIEW_TOPICS: requests of this type have no receipts. */
 static enum view_topic topic_of(const struct command *command)
@@ -24,17 +26,19 @@ static enum view_topic topic_of(const struct command *command)
     }
 }
 
-/* Released web apps count "?0", "?1" and so on in each page, and never repeat those requests. */
-static bool identifies_request(const char *nonce)
+/* Released programs count "7", "a1" or "?0", and begin again in each process or page. An equal
+ * request with such a nonce is usually a new one, which must not be dropped. */
+static bool is_counter(const char *nonce)
 {
-    bool is_of_page = nonce[0] == '?' && nonce[1 + strspn(nonce + 1, "0123456789")] == '\0';
-    return nonce[0] != '\0' && !is_of_page;
+    const size_t digits = strspn(nonce + 1, "0123456789");
+    const size_t len = strlen(nonce);
+    return len <= COUNTER_BYTES_MAX && digits == len - 1 && isdigit((unsigned char)nonce[len - 1]);
 }
 
 Weir__RequestMark *repeat_mark(struct conn *c, const struct request *r, Weir__RequestMark *ret_mark)
 {
     enum view_topic topic = topic_of(r->command);
-    if (topic == VIEW_TOPICS || !identifies_request(r->nonce) ||
+    if (topic == VIEW_TOPICS || r->nonce[0] == '\0' || is_counter(r->nonce) ||
         !views_support(c->chat->views, topic, r->room, RECEIPT_RULES)) {
         return NULL;
     }

@@ -85,23 +85,26 @@ static void repeated_ban__does_not_override_an_unban(void **state)
 static void constant_nonce__lets_each_other_request_act(void **state)
 {
     (void)state;
-    (void)ban_and_unban("1", "1");
-    say(owner, BAN, "1");
+    (void)ban_and_unban("same", "same");
+    say(owner, BAN, "same");
     (void)expect_action(owner);
     hold = true;
-    say(owner, UNBAN, "1");
-    say(owner, BAN, "1");
+    say(owner, UNBAN, "same");
+    say(owner, BAN, "same");
     RUN_UNTIL(n_pending == 5);
     pending_fold(&pending[3]);
     pending_fold(&pending[4]);
     assert_true(bob_is_banned());
 }
 
-static void counter_of_a_released_page__marks_no_request(void **state)
+static void counter_of_a_released_program__marks_no_request(void **state)
 {
     (void)state;
-    (void)ban_and_unban("?1", "?2");
-    (void)ban_and_unban("?1", "?2");
+    for (int start = 0; start < 2; start++) {
+        (void)ban_and_unban("?1", "?2");
+        (void)ban_and_unban("1", "2");
+        (void)ban_and_unban("a10", "a11");
+    }
 }
 
 static void receipt__lasts_longer_for_a_random_nonce(void **state)
@@ -109,9 +112,9 @@ static void receipt__lasts_longer_for_a_random_nonce(void **state)
     (void)state;
     now_ms -= (int64_t)RECEIPT_SHORT_S * 2000;
     int64_t offset = ban_and_unban(RANDOM_NONCE, "");
-    (void)ban_and_unban("1", "");
+    (void)ban_and_unban("same", "");
     now_ms = env_wall_ms(env);
-    (void)ban_and_unban("1", "");
+    (void)ban_and_unban("same", "");
     say(owner, BAN, RANDOM_NONCE);
     expect_repetition(owner, offset);
 }
@@ -127,11 +130,11 @@ static void refused_request__is_judged_again(void **state)
 static void repetition__waits_for_what_other_nodes_have_acknowledged(void **state)
 {
     (void)state;
-    (void)ban_and_unban("1", "1");
-    say(owner, BAN, "1");
+    (void)ban_and_unban("same", "same");
+    say(owner, BAN, "same");
     (void)expect_action(owner);
     hold_catch_up = true;
-    say(owner, BAN, "1");
+    say(owner, BAN, "same");
     RUN_UNTIL(catching_up != NULL);
     (void)feed_packed(VIEW_CHAT, pending[1].value, pending[1].n); /* the unban */
     caught_up(0);
@@ -298,7 +301,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(repeated_ban__does_not_override_an_unban),
         TEST(constant_nonce__lets_each_other_request_act),
-        TEST(counter_of_a_released_page__marks_no_request),
+        TEST(counter_of_a_released_program__marks_no_request),
         TEST(receipt__lasts_longer_for_a_random_nonce),
         TEST(refused_request__is_judged_again),
         TEST(repetition__waits_for_what_other_nodes_have_acknowledged),
