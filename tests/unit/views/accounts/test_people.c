@@ -52,7 +52,7 @@ static enum verdict give_role(const char *channel, const char *user, const char 
 {
     RECORD(role_set, ROLE_SET, RoleSet,
            {PROTOBUF_C_MESSAGE_INIT(&weir__role_set__descriptor), text(channel), text(user),
-            text(role), text(by)});
+            text(role), text(by), NULL});
 }
 
 static enum verdict follow(const char *user, const char *channel, bool on)
