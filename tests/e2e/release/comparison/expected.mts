@@ -23,7 +23,13 @@ const LAST_LIVE_PLAYLIST: Listed = [
   /after_stage\/(split\/)?source\.m3u8 .*: adds "#EXT-X-(SERVER-CONTROL|PART-INF|PART):/,
 ];
 
+const REVALIDATED_DESCRIPTION: Listed = [
+  "The API's page loads this document, which is the same for everybody, and revalidates it.",
+  /GET \/api\/openapi\.json .*cache-control: was "private, no-store", is "no-cache, max-age=0"$/,
+];
+
 const INTENDED_SINCE_04: Listed[] = [
+  REVALIDATED_DESCRIPTION,
   MANAGED_ACCOUNTS,
   RULES_OF_HLS,
   LAST_LIVE_PLAYLIST,
@@ -102,6 +108,7 @@ const INTENDED_SINCE_04: Listed[] = [
 ];
 
 const INTENDED_SINCE_05: Listed[] = [
+  REVALIDATED_DESCRIPTION,
   MANAGED_ACCOUNTS,
   ['The owner chooses audio tracks.', /weir channel [gs]et .*: adds .*(recorded|restream)_track/],
   RULES_OF_HLS,
