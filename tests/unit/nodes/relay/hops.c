@@ -504,6 +504,17 @@ static void on_wake_up(uv_timer_t *timer)
     (void)timer;
 }
 
+static bool is_any_token(void *data, const char *token)
+{
+    (void)data;
+    (void)token;
+    return true;
+}
+
+/* Real hops know the relay by its token, and then send it errors without `Vary: Accept`. */
+static const struct http_gate takes_all_as_relayed = {.token_header = "Host",
+                                                      .is_valid = is_any_token};
+
 static const struct forward_limits plenty = {VIEWERS_MAX, VIEWERS_MAX, LARGE_BYTES};
 
 static int setup(enum forward_scope scope, size_t cache_bytes, const struct forward_limits *places)
@@ -530,6 +541,7 @@ static int setup(enum forward_scope scope, size_t cache_bytes, const struct forw
     relay = server_new(on_relay_request, NULL);
     for (unsigned i = 0; i < HOPS; i++) {
         hops[i] = server_new(on_hop_request, &hop_numbers[i]);
+        http_server_set_gate(hops[i], &takes_all_as_relayed);
         hop_ports[i] = http_server_port(hops[i]);
     }
     outbounds = outbounds_new(env, NULL);

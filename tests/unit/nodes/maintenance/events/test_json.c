@@ -15,7 +15,7 @@
 #define GOLDEN    "tests/golden/events/%s.jsonl"
 #define REFERENCE "docs/reference/events.md"
 #define LIST_MAX  4
-#define BODY_MAX  256
+#define BODY_MAX  512
 #define START_MS  1700000000000
 
 struct site {
