@@ -15,6 +15,8 @@ import { MAKERS, stopsOf } from './site.mjs';
 
 const SAMPLE_CELLS = 60;
 const WORKERS = 3;
+// A kill can leave it behind, before RocksDB has renamed it. RocksDB never reads it.
+const UNFINISHED_FILE = /\.dbtmp$/;
 
 let folder;
 before(async () => {
@@ -31,7 +33,7 @@ function pathsOf(site, nodeCount) {
 test('every file of a data folder has a row', () => {
   const files = Object.keys(MAKERS)
     .flatMap((site) => NODE_COUNTS.flatMap((nodeCount) => pathsOf(site, nodeCount)))
-    .filter((path) => !isFolder(path));
+    .filter((path) => !isFolder(path) && !UNFINISHED_FILE.test(path));
   const hasRow = (path) => KINDS.some((kind) => kind.path?.test(path));
   assert.deepEqual(
     files.filter((path) => !hasRow(path)),
