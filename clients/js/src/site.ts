@@ -1,6 +1,6 @@
 // A Weir site as one program uses it: its API and its chat rooms, at whichever node answers.
 import { attempt, isRepeatable } from './api/attempts.js';
-import { encode, exchange } from './api/exchange.js';
+import { encode, exchange, finite } from './api/exchange.js';
 import { takesKey } from './api/keys.js';
 import { itemsOf, type ItemOf, type ListsOf } from './api/pages.js';
 import type { AnswerOf, BodyArgument, BodyOf, Change, ReadOf } from './api/requests.js';
@@ -156,7 +156,7 @@ export class Site {
 
   private async request(method: string, path: string, body?: object): Promise<unknown> {
     checkPath(path);
-    const data = encode(body);
+    const data = encode(body, finite);
     const headers = {
       ...this.logIn,
       ...(typeof data === 'string' && { 'Content-Type': 'application/json' }),

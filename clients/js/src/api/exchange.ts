@@ -86,12 +86,12 @@ export async function exchange<T>(
 }
 
 /** JSON turns NaN into null, which counts as absent. A ban would then be permanent. */
-function finite(name: string, value: unknown): unknown {
+export function finite(name: string, value: unknown): unknown {
   if (typeof value !== 'number' || Number.isFinite(value)) return value;
   throw new WeirError({ code: 'malformed', message: `${name} must be a number, but is ${value}` });
 }
 
 /** A Blob goes as it is, and any other body as JSON. */
-export function encode(body: object | undefined): Blob | string | undefined {
-  return body === undefined || body instanceof Blob ? body : JSON.stringify(body, finite);
+export function encode(body: object | undefined, check?: typeof finite): Blob | string | undefined {
+  return body === undefined || body instanceof Blob ? body : JSON.stringify(body, check);
 }
