@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Cluster, freePorts } from '../lib/cluster.mjs';
+import { Cluster, freePorts, until } from '../lib/cluster.mjs';
 import { Mailbox } from '../lib/people.mjs';
 import { openProvider } from '../lib/provider.mjs';
 import { SMALL } from '../lib/recording.mjs';
@@ -48,6 +48,7 @@ export class Site {
     [this.node] = this.cluster.nodes;
     const relayConfig = 'limits.request_ms_per_address = 0';
     this.relay = await Relay.start(this.cluster, { trusted: true, config: relayConfig });
+    await until('readiness for viewers', () => this.node.get('/readyz/viewers'));
     this.openWays();
   }
 
