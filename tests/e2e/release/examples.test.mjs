@@ -25,7 +25,7 @@ const ELSEWHERE = [
   [/^weir domain move/, 'tests/trials/service.test.mjs'],
   [/^weir cluster add/, 'tests/e2e/cluster/commands.test.mjs'],
   [/^weir doctor .*--(mail-to|instance)/, 'tests/e2e/cluster/doctor.test.mjs'],
-  [/^(cmake |\.\/dev (test|sim|package|arm64|bench))/, 'dev'],
+  [/^(cmake |\.\/dev (test|sim|damage|package|arm64|bench))/, 'dev'],
 ];
 
 const uploadOf = (channel) =>
