@@ -132,12 +132,13 @@ test('the archive has at most 80 MB, with checksums, licences and a list of sour
   assert.match(read(tree, 'share/common-licenses/GPL-3'), /GENERAL PUBLIC LICENSE/);
 });
 
-test('the npm package is built beside the archive, which serves the same one', (t) => {
-  if (process.env.WEIR_ARCHIVE) return t.skip('the archive was built elsewhere');
+test('the archive serves the npm package that is built beside it', () => {
   const [release] = read(tree, 'VERSION').split('+');
-  const beside = fs.readFileSync(join(dirname(archive), `weir-client-${release}.tgz`));
-  assert.ok(beside.equals(fs.readFileSync(join(tree, 'share/weir/web/sdk/weir-client.tgz'))));
+  const served = fs.readFileSync(join(tree, 'share/weir/web/sdk/weir-client.tgz'));
   assert.match(read(tree, 'share/weir/web/sdk/weir.js'), /^\/\/ weir-client /);
+  const isBuiltHere = !process.env.WEIR_ARCHIVE; // another one comes without its neighbours
+  if (isBuiltHere)
+    assert.ok(served.equals(fs.readFileSync(join(dirname(archive), `weir-client-${release}.tgz`))));
 });
 
 test('the launcher works through a link, PATH or a relative path, and explains a failure', () => {
