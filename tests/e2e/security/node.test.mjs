@@ -178,7 +178,7 @@ test('each route that names a right refuses visitors, lower roles and other scop
   const { token } = await user.must('POST', '/api/me/tokens', { scopes: ['chat'] });
   const ranks = ['user', 'vip', 'moderator', 'editor', 'owner', 'staff', 'operator'];
   const { paths } = await node.json('/api/openapi.json');
-  const assertRefused = async (rights, headers, status) => {
+  const assertRefused = async (rights, headers, status, admitted = {}) => {
     for (const [path, item] of Object.entries(paths)) {
       for (const method of Object.keys(item).filter((m) => rights.includes(item[m]['x-right']))) {
         const answer = await user.ask(
@@ -187,12 +187,14 @@ test('each route that names a right refuses visitors, lower roles and other scop
           undefined,
           headers,
         );
-        assert.equal(answer.status, status, `${method} ${path}`);
+        const route = `${method} ${path}`;
+        assert.equal(answer.status, admitted[route] ?? status, route);
       }
     }
   };
   await assertRefused(ranks, { cookie: 'weir_session=none' }, 401);
-  await assertRefused(ranks, { authorization: `Bearer ${token}` }, 403);
+  const forChat = { 'get /api/me/token': 200, 'post /api/channels/{name}/chat': 400 }; // no text
+  await assertRefused(ranks, { authorization: `Bearer ${token}` }, 403, forChat);
   for (const [i, role] of ['', 'vip', 'moderator', 'editor'].entries()) {
     await cluster.admin('PUT', '/api/channels/foreign/roles/plain', { role });
     await assertRefused(ranks.slice(i + 1), {}, 403);
