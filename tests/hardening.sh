@@ -19,6 +19,7 @@ if [ "$(uname -m)" = x86_64 ]; then
     has "control-flow protection" endbr64 objdump -d --disassemble=main "$program"
     # base/uv/net.c: its buffers take several pages, each of which is touched.
     # shellcheck disable=SC2016 # the $ is the assembler's
-    has "stack-clash protection" 'or[blq].*\$0x0,(%rsp)' objdump -d --disassemble=net_send "$program"
+    has "stack-clash protection" 'or[blq].*\$0x0,(%rsp)' \
+        objdump -d --disassemble=net_send "$program"
 fi
 exit $failed
