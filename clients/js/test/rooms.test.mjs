@@ -112,7 +112,7 @@ test('a token without the scope for chat reads, and a message says why it fails'
   await assert.rejects(site.room('lake').send('a'), { code: 'forbidden' });
 });
 
-test('a request that could block the outbox or ban for ever is not sent', async (t) => {
+test('a request that could block the outbox or ban permanently is not sent', async (t) => {
   const { cluster, room } = await inRoom(t);
   const requests = [
     room.send('ä'.repeat(9000)),

@@ -1,4 +1,4 @@
-/* Messages of a user who has no connection. A post logs in on a connection without a socket
+/* Messages that arrive outside a WebSocket. A post logs in on a connection without a socket
  * (link/remote.h), and runs its requests there in their order. So they pass the same checks as
  * those of a WebSocket. */
 #ifndef NODES_CHAT_HTTP_POST_H
