@@ -1,8 +1,9 @@
 // The player alone, for other pages.
-import { useState } from 'preact/hooks';
 import { useLoaded, useTitle } from '../app/hooks';
 import type { Place } from '../app/router';
 import { siteName } from '../brand/brand';
+import { flag } from '../embed/options';
+import { isStarted } from '../embed/start';
 import * as api from '../net/api';
 import { Picture } from '../parts/cards';
 import { ChannelAvatar } from '../parts/channel_identity';
@@ -14,12 +15,6 @@ import { t } from '../text';
 import { startOf } from '../text/forms';
 
 const LIVE_MS = 3000;
-
-/** An option of the address. Its name alone turns it on. */
-function flag(query: URLSearchParams, name: string, otherwise: boolean): boolean {
-  const value = query.get(name)?.toLowerCase();
-  return value === undefined ? otherwise : !['0', 'false', 'no', 'off'].includes(value);
-}
 
 /** Nothing of the stream is loaded before the click. */
 function Poster({ url, play }: { url: string | null; play(): void }) {
@@ -61,7 +56,6 @@ function whyNotReady(name: string, id: string, found: unknown): string {
 }
 
 export default function Embed({ name, id, query }: Place) {
-  const [isStarted, start] = useState(flag(query, 'autoplay', true));
   const isPast = id !== '';
   const clip = id.split('-')[1];
   const { value, failed } = useLoaded(
@@ -86,7 +80,8 @@ export default function Embed({ name, id, query }: Place) {
           isBusy={value === undefined}
         />
       );
-    if (!isStarted) return <Poster url={video.thumbnail} play={() => start(true)} />;
+    if (!isStarted.value)
+      return <Poster url={video.thumbnail} play={() => (isStarted.value = true)} />;
     if (watched)
       return <LiveStage stream={watched.stream} timeline={watched.timeline} isMuted={isMuted} />;
     return (
