@@ -43,6 +43,7 @@ import { askTime } from './net/site_server';
 import { forgetRefusals } from './net/tickets';
 import { OnAirBadge } from './studio/badge';
 import { loadTexts, t } from './text';
+import { detectTv } from './tv/mode';
 
 const BARE = new Set(['embed', 'dock', 'alerts', 'login', 'signup', 'join', 'reset', 'verify']);
 const OFF_SITE = new Set(['embed', 'alerts']);
@@ -147,5 +148,6 @@ function start(): void {
   void loadMe();
 }
 
+detectTv();
 // public/early.js has asked for the texts before this script arrived.
 void loadTexts(document.documentElement.lang).then(start, reportFailedStart);
