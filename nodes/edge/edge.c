@@ -392,7 +392,8 @@ static const struct endpoint endpoints[] = {
                      OPTIONAL("maxheight", INTEGER, .min = 1, .max = EDGE_OEMBED_MAX_PX),
                      OPTIONAL("format", STRING, ONE_OF("json", "xml"))),
                "OEmbed; text/xml",
-               "how to embed the channel, broadcast or clip at that URL; format `json` or `xml`",
+               "how to embed the channel, video, clip, collection or event at that URL; format "
+               "`json` or `xml`",
                .cache_by = "format maxheight maxwidth url"),
     PUBLIC_GET("/NAME/feed.atom", AT_HOME, CACHED_PAGE, edge_feed, NULL, "application/atom+xml",
                "broadcasts of a channel as an Atom feed"),

@@ -13,11 +13,11 @@
 #include "media/package/path.h"
 #include "nodes/homes/homes.h"
 #include "nodes/services/forwarding/forward.h"
-#include "nodes/site/schedule/event.h"
 #include "nodes/upstream/to_homes.h"
 #include "views/name.h"
 
-#define CATEGORY "/category/"
+#define CATEGORY  "/category/"
+#define ITEM_SIZE sizeof("collection-0123456789abcdef")
 
 size_t edge_address_len(const char *path)
 {
@@ -63,10 +63,45 @@ static const char *find_tab(const char *name)
     return NULL;
 }
 
+/* An item of the channel: `kind` is the name before its id in a page's path. */
+static bool parse_item(const char *kind, const char *id, struct edge_address *a)
+{
+    if (strcmp(kind, "vod") == 0) {
+        a->has_broadcast = true;
+        return edge_broadcast_parse(id, &a->broadcast);
+    }
+    if (strcmp(kind, "clip") == 0) {
+        a->clip = node_id_parse(id);
+    } else if (strcmp(kind, "event") == 0) {
+        a->event = node_id_parse(id);
+    } else if (strcmp(kind, "collection") == 0) {
+        a->collection = node_id_parse(id);
+    }
+    return a->clip != 0 || a->event != 0 || a->collection != 0;
+}
+
+/* What follows /embed/<channel>/. Changes `what`. */
+static bool parse_frame(char *what, struct edge_address *a)
+{
+    if (what[0] == '\0') {
+        return true;
+    }
+    if (strcmp(what, "videos") == 0 || strcmp(what, "chat") == 0) {
+        a->tab = find_tab(what);
+        return true;
+    }
+    char *dash = strchr(what, '-');
+    if (dash == NULL) {
+        return parse_item("vod", what, a);
+    }
+    *dash = '\0';
+    return strcmp(what, "vod") != 0 && parse_item(what, dash + 1, a);
+}
+
 /* Names are compared without regard to capitals: people type them. */
 static bool parse_channel(const char *path, const char *end, struct edge_address *a)
 {
-    char first[NAME_LEN_MAX + 1], name[NAME_LEN_MAX + 1], id[NAME_LEN_MAX + 1];
+    char first[NAME_LEN_MAX + 1], name[NAME_LEN_MAX + 1], id[ITEM_SIZE];
     if (!next_name(&path, end, first, sizeof(first)) ||
         !next_name(&path, end, name, sizeof(name)) || !next_name(&path, end, id, sizeof(id)) ||
         path != end) {
@@ -74,32 +109,22 @@ static bool parse_channel(const char *path, const char *end, struct edge_address
     }
     a->embed = strcmp(first, "embed") == 0 && name[0] != '\0';
     a->dock = strcmp(first, "dock") == 0 && name[0] != '\0';
-    a->has_broadcast = id[0] != '\0';
     (void)snprintf(a->channel, sizeof(a->channel), "%s", a->embed || a->dock ? name : first);
     lower(a->channel);
-    if (a->embed ? strncmp(id, "clip-", 5) == 0 : !a->dock && strcmp(name, "clip") == 0) {
-        a->has_broadcast = false;
-        a->clip = node_id_parse(a->embed ? id + 5 : id);
-        return a->clip != 0 && name_valid(a->channel);
+    if (!name_valid(a->channel)) {
+        return false;
     }
-    if (!a->embed && !a->dock && strcmp(name, "event") == 0) {
-        a->has_broadcast = false;
-        a->event = node_id_parse(id);
-        return a->event != 0 && name_valid(a->channel);
+    if (a->embed) {
+        return parse_frame(id, a);
     }
-    if (!a->embed && !a->dock && strcmp(name, "collection") == 0) {
-        a->has_broadcast = false;
-        a->collection = node_id_parse(id);
-        return a->collection != 0 && name_valid(a->channel);
+    if (id[0] != '\0') {
+        return !a->dock && parse_item(name, id, a);
     }
-    if (!a->embed && !a->dock && name[0] != '\0' && id[0] == '\0') {
-        a->tab = find_tab(name);
-        return a->tab != NULL && name_valid(a->channel);
+    if (a->dock || name[0] == '\0') {
+        return true;
     }
-    bool fits =
-        a->embed || (a->dock ? id[0] == '\0' : strcmp(name, a->has_broadcast ? "vod" : "") == 0);
-    return fits && name_valid(a->channel) &&
-           (!a->has_broadcast || edge_broadcast_parse(id, &a->broadcast));
+    a->tab = find_tab(name);
+    return a->tab != NULL;
 }
 
 void edge_address_parse(const char *path, struct edge_address *ret)
@@ -129,36 +154,45 @@ bool edge_address_is_old(const char *name)
     return false;
 }
 
+/* The channel's item that the address names. NULL: none. */
+static const char *item_of(const struct edge_address *a, uint64_t *ret_id)
+{
+    if (a->clip != 0) {
+        *ret_id = a->clip;
+        return "clip";
+    }
+    if (a->event != 0) {
+        *ret_id = a->event;
+        return "event";
+    }
+    if (a->collection != 0) {
+        *ret_id = a->collection;
+        return "collection";
+    }
+    *ret_id = a->broadcast;
+    return a->has_broadcast ? "vod" : NULL;
+}
+
 void edge_address_path(const struct edge_address *a, bool embed,
                        char ret_path[EDGE_ADDRESS_PATH_MAX])
 {
-    char id[17] = "";
-    if (a->clip != 0) {
-        (void)snprintf(ret_path, EDGE_ADDRESS_PATH_MAX, "%s/%s/clip%c%016" PRIx64,
-                       embed ? "/embed" : "", a->channel, embed ? '-' : '/', a->clip);
-        return;
+    uint64_t id = 0;
+    const char *kind = item_of(a, &id);
+    ret_path[0] = '\0';
+    struct strbuf b = strbuf_over(ret_path, EDGE_ADDRESS_PATH_MAX);
+    strbuf_printf(&b, "%s/%s", embed ? "/embed" : "", a->channel);
+    if (embed && a->has_broadcast) {
+        strbuf_printf(&b, "/%016" PRIx64, id);
+    } else if (kind != NULL) {
+        strbuf_printf(&b, "/%s%c%016" PRIx64, kind, embed ? '-' : '/', id);
+    } else if (a->tab != NULL && (a->embed || !embed)) { /* a page's tab embeds the channel */
+        strbuf_printf(&b, "/%s", a->tab);
     }
-    if (a->event != 0 && !embed) {
-        event_path(a->channel, a->event, ret_path);
-        return;
-    }
-    if (a->collection != 0 && !embed) {
-        (void)snprintf(ret_path, EDGE_ADDRESS_PATH_MAX, "/%s/collection/%016" PRIx64, a->channel,
-                       a->collection);
-        return;
-    }
-    if (a->tab != NULL && !embed) {
-        (void)snprintf(ret_path, EDGE_ADDRESS_PATH_MAX, "/%s/%s", a->channel, a->tab);
-        return;
-    }
-    if (a->has_broadcast) {
-        (void)snprintf(id, sizeof(id), "%016" PRIx64, a->broadcast);
-    }
-    (void)snprintf(ret_path, EDGE_ADDRESS_PATH_MAX, "%s/%s%s%s", embed ? "/embed" : "", a->channel,
-                   !a->has_broadcast ? ""
-                   : embed           ? "/"
-                                     : "/vod/",
-                   id);
+}
+
+bool edge_address_is_chat(const struct edge_address *a)
+{
+    return a->dock || (a->embed && a->tab != NULL && strcmp(a->tab, "chat") == 0);
 }
 
 /* --- The site --- */

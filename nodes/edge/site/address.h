@@ -6,9 +6,11 @@
  *   /<channel>/<tab>                     a tab of it: about, chat, clips, collections or videos
  *   /<channel>/collection/<id>           a collection of its videos
  *   /<channel>/vod/<broadcast>           a past broadcast
- *   /<channel>/clip/<id>                 a clip; its player alone: /embed/<channel>/clip-<id>
+ *   /<channel>/clip/<id>                 a clip
  *   /<channel>/event/<id>                an event of its schedule
  *   /embed/<channel>[/<broadcast>]       the player alone, for pages of other sites
+ *   /embed/<channel>/<kind>-<id>         the same, of a clip, a collection or an event
+ *   /embed/<channel>/<tab>               frames of the tabs chat and videos
  *   /dock/<channel>                      the chat alone
  *   /category/<text>                     the live channels of a category
  *   /-/...                               everything else: log-in, search, settings
@@ -45,6 +47,10 @@ bool edge_address_is_old(const char *name);
 #define EDGE_ADDRESS_PATH_MAX 80
 void edge_address_path(const struct edge_address *address, bool embed,
                        char ret_path[EDGE_ADDRESS_PATH_MAX]);
+/* Follows the path of a frame that the node hands out: such a frame waits for a click. */
+#define EDGE_FRAME_QUERY "?autoplay=0"
+/* True for the chat alone, in a dock or a frame. Pure. */
+bool edge_address_is_chat(const struct edge_address *address);
 
 /* Scheme, host and port of the site for this client, without a slash: cluster.node's `public`, else
  * where the request was sent to. */

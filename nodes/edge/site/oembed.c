@@ -1,4 +1,4 @@
-/* /api/oembed: how other sites embed a channel or broadcast (https://oembed.com, version 1.0). */
+/* /api/oembed: how other sites embed a channel or its videos (https://oembed.com, version 1.0). */
 #include <string.h>
 
 #include "net/json/grow.h"
@@ -23,16 +23,27 @@ static int size_of_first(void *data, const struct lifecycle_rendition *r)
     return 1;
 }
 
+/* The broadcast that the frame shows first. 0: none. */
+static uint64_t first_shown(const struct edge_subject *s)
+{
+    if (s->address->clip != 0) {
+        return s->clip.broadcast;
+    }
+    if (s->address->has_broadcast) {
+        return s->address->broadcast;
+    }
+    if (s->address->collection != 0) {
+        return s->collection.cover;
+    }
+    return s->live != NULL ? s->live->broadcast.id : 0;
+}
+
 /* The size of the video, scaled to fit into the box. */
 static struct size player_size(const struct edge_subject *s, struct size box)
 {
     struct size video = {0};
-    uint64_t broadcast = s->address->clip != 0       ? s->clip.broadcast
-                         : s->address->has_broadcast ? s->address->broadcast
-                         : s->live != NULL           ? s->live->broadcast.id
-                                                     : 0;
-    (void)lifecycle_renditions(s->edge->node->views, s->address->channel, broadcast, size_of_first,
-                               &video);
+    (void)lifecycle_renditions(s->edge->node->views, s->address->channel, first_shown(s),
+                               size_of_first, &video);
     if (video.width == 0 || video.height == 0) {
         video = (struct size){WIDTH, HEIGHT};
     }
@@ -52,8 +63,12 @@ static json_t *html_json(const struct edge_subject *s, struct size size)
     bytes_init(&html, HTML_MAX);
     bytes_printf(&html, "<iframe src=\"");
     edge_text_put(&html, s->site);
-    bytes_printf(&html, "%s\" width=\"%u\" height=\"%u\" title=\"", path, size.width, size.height);
+    bytes_printf(&html, "%s" EDGE_FRAME_QUERY "\" width=\"%u\" height=\"%u\" title=\"", path,
+                 size.width, size.height);
     edge_subject_put_title(s, &html);
+    /* Consumers read the size from the attributes. The style lets a narrower page shrink it. */
+    bytes_printf(&html, "\" style=\"max-width:100%%;height:auto;aspect-ratio:%u/%u", size.width,
+                 size.height);
     bytes_printf(&html, "\" frameborder=\"0\" allow=\"autoplay; fullscreen; picture-in-picture\" "
                         "allowfullscreen></iframe>");
     json_t *text = bytes_error(&html) == 0 ? json_stringn((const char *)html.data, html.len) : NULL;
@@ -127,7 +142,7 @@ static bool address_of(const struct edge *e, const char *site, const char *url,
     path[n] = '\0';
     edge_address_parse(path, ret);
     edge_moved_resolve(e->node, ret);
-    return ret->place == EDGE_CHANNEL && !ret->dock && ret->collection == 0;
+    return ret->place == EDGE_CHANNEL && !edge_address_is_chat(ret);
 }
 
 void edge_api_oembed(const struct endpoint_call *call)

@@ -122,7 +122,7 @@ static void put_description(const struct edge_subject *s, struct bytes *out)
 
 static bool has_player(const struct edge_subject *s)
 {
-    return s->known && s->address->collection == 0;
+    return s->known && !(s->address->embed && edge_address_is_chat(s->address));
 }
 
 static void put_preview(const struct edge_subject *s, struct bytes *out)
@@ -162,6 +162,7 @@ static void put_preview(const struct edge_subject *s, struct bytes *out)
         put_meta(out, "og:video");
         put_url(s, out, embed);
         bytes_printf(out,
+                     EDGE_FRAME_QUERY
                      "\">\n<meta property=\"og:video:type\" content=\"text/html\">\n"
                      "<meta property=\"og:video:width\" content=\"%d\">\n"
                      "<meta property=\"og:video:height\" content=\"%d\">\n",

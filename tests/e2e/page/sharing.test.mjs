@@ -108,7 +108,7 @@ test('each node describes the channel in the page, and scripts find its data the
     assert.deepEqual(Object.keys(found.state.stream), Object.keys(listed));
     assert.equal(found.state.stream.broadcast, listed.broadcast);
     const embed = await (await fetch(found.links['application/json+oembed'])).json();
-    assert.match(embed.html, new RegExp(`^<iframe src="${n.http}/embed/river" `));
+    assert.match(embed.html, new RegExp(`^<iframe src="${n.http}/embed/river\\?autoplay=0" `));
     assert.equal(
       parseXml(await (await fetch(found.links['application/atom+xml'])).text())[0],
       'feed',
@@ -215,7 +215,7 @@ test('feeds and oEmbed are well-formed, and equal on all nodes', async () => {
   );
   assert.match(
     child(xml, 'html')[2],
-    new RegExp(`^<iframe src="${nodes[0].http}/embed/river/${broadcast}" `),
+    new RegExp(`^<iframe src="${nodes[0].http}/embed/river/${broadcast}\\?autoplay=0" `),
   );
   const { headers } = await ask(nodes[0], '/river/feed.atom');
   assert.equal(

@@ -138,7 +138,7 @@ test("a collection's link preview has only what anybody may see", async (t) => {
     const page = await html(server);
     assert.match(page, /og:description" content="For sailors/);
     assert.match(page, new RegExp(`og:image" content="[^"]*${ids['Race 2']}`));
-    assert.doesNotMatch(page, /og:video/);
+    assert.match(page, /og:video" content="[^"]*\/embed\/club\/collection-\w{16}\?autoplay=0"/);
     assert.equal((await server.fetch('/club/collection/0123456789abcdef')).status, 404);
   }
 });

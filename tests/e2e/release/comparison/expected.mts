@@ -28,7 +28,13 @@ const REVALIDATED_DESCRIPTION: Listed = [
   /GET \/api\/openapi\.json .*cache-control: was "private, no-store", is "no-cache, max-age=0"$/,
 ];
 
+const FLUID_FRAMES: Listed = [
+  'A new frame waits for a click, and shrinks with its page. It keeps its attributes.',
+  /GET \/api\/oembed.* \.body\.html: was /,
+];
+
 const INTENDED_SINCE_04: Listed[] = [
+  FLUID_FRAMES,
   REVALIDATED_DESCRIPTION,
   MANAGED_ACCOUNTS,
   RULES_OF_HLS,
@@ -108,6 +114,7 @@ const INTENDED_SINCE_04: Listed[] = [
 ];
 
 const INTENDED_SINCE_05: Listed[] = [
+  FLUID_FRAMES,
   REVALIDATED_DESCRIPTION,
   MANAGED_ACCOUNTS,
   ['The owner chooses audio tracks.', /weir channel [gs]et .*: adds .*(recorded|restream)_track/],

@@ -76,7 +76,7 @@ static void page__of_a_channel_has_a_preview_and_data(void **state)
         "<meta property=\"og:image\" content=\"" SITE "/hls/demo/" BROADCAST "/thumb.jpg\">",
         "<meta property=\"og:image:width\" content=\"320\">",
         "<meta property=\"og:site_name\" content=\"Weir\">",
-        "<meta property=\"og:video\" content=\"" SITE "/embed/demo\">",
+        "<meta property=\"og:video\" content=\"" SITE "/embed/demo?autoplay=0\">",
         "<meta name=\"twitter:card\" content=\"summary_large_image\">",
         "type=\"application/json+oembed\" href=\"" SITE "/api/oembed?format=json&amp;url="
         "http%3A%2F%2Flive.example%2Fdemo\">",
@@ -260,19 +260,20 @@ static void oembed__is_a_player_that_fits(void **state)
     assert_string_equal(json_string_value(json_object_get(answer, "author_url")),
                         "http://live.example/demo");
     const char *html = json_string_value(json_object_get(answer, "html"));
-    assert_has(html, "<iframe src=\"http://live.example/embed/demo\" width=\"1280\" height=\"720\" "
-                     "title=\"" SAFE " - DeMo\"");
+    assert_has(html, "<iframe src=\"http://live.example/embed/demo?autoplay=0\" "
+                     "width=\"1280\" height=\"720\" title=\"" SAFE " - DeMo\" "
+                     "style=\"max-width:100%;height:auto;aspect-ratio:1280/720\"");
     assert_int_equal(number(answer, "thumbnail_width"), 320);
     json_decref(answer);
     answer = embed("demo%2Fvod%2F" BROADCAST "&maxwidth=300&maxheight=1000&format=json");
     assert_int_equal(number(answer, "width"), 300);
     assert_int_equal(number(answer, "height"), 168);
     assert_null(json_object_get(answer, "thumbnail_url"));
-    assert_has(json_string_value(json_object_get(answer, "html")), "/embed/demo/" BROADCAST "\"");
+    assert_has(json_string_value(json_object_get(answer, "html")), "/embed/demo/" BROADCAST "?");
     json_decref(answer);
     const char *xml = get("/api/oembed?format=xml&url=" SITE "/demo", 200);
     assert_has(xml, "<title>" SAFE "</title>");
-    assert_has(xml, "<html>&lt;iframe src=&quot;http://live.example/embed/demo&quot;");
+    assert_has(xml, "<html>&lt;iframe src=&quot;http://live.example/embed/demo?autoplay=0&quot;");
 }
 
 static void oembed__refuses_other_addresses_and_formats(void **state)
@@ -293,6 +294,8 @@ static void oembed__refuses_other_addresses_and_formats(void **state)
         {"url=http://127.0.0.1:7301/", 404},
         {"url=http://127.0.0.1:7301", 404},
         {"url=http://127.0.0.1:7301/dock/demo", 404},
+        {"url=http://127.0.0.1:7301/embed/demo/chat", 404},
+        {"url=http://127.0.0.1:7301/embed/demo/videos", 200},
         {"url=http://other.example/demo", 404},
         {"url=demo", 404},
     };

@@ -224,6 +224,10 @@ static void address__every_form_is_understood(void **state)
         {"/alice/vod/0123456789abcdef/x", NULL, EDGE_NOWHERE, 0, 0, 0},
         {"/dock/alice/0123456789abcdef", NULL, EDGE_NOWHERE, 0, 0, 0},
         {"/embed/alice/vod/0123456789abcdef", NULL, EDGE_NOWHERE, 0, 0, 0},
+        {"/embed/alice/vod-0123456789abcdef", NULL, EDGE_NOWHERE, 0, 0, 0},
+        {"/embed/alice/event-", NULL, EDGE_NOWHERE, 0, 0, 0},
+        {"/embed/alice/about", NULL, EDGE_NOWHERE, 0, 0, 0},
+        {"/embed/alice/collection-0123456789abcdef0", NULL, EDGE_NOWHERE, 0, 0, 0},
         {"/abcdefghijklmnopqrstuvwxyz", NULL, EDGE_NOWHERE, 0, 0, 0},
         {"/al-ice", NULL, EDGE_NOWHERE, 0, 0, 0},
     };
@@ -240,6 +244,32 @@ static void address__every_form_is_understood(void **state)
             assert_int_equal(a.embed, cases[i].embed);
             assert_int_equal(a.dock, cases[i].dock);
             assert_int_equal(a.has_broadcast, cases[i].has_broadcast);
+        }
+    }
+}
+
+static void address__names_its_frame(void **state)
+{
+    (void)state;
+    static const char *const cases[][2] = {
+        {"/al", "/embed/al"},
+        {"/al/videos", "/embed/al"},
+        {"/embed/al/videos", "/embed/al/videos"},
+        {"/embed/al/chat", "/embed/al/chat"},
+        {"/al/vod/0123456789abcdef", "/embed/al/0123456789abcdef"},
+        {"/al/clip/0123456789abcdef", "/embed/al/clip-0123456789abcdef"},
+        {"/al/event/0123456789abcdef", "/embed/al/event-0123456789abcdef"},
+        {"/abcdefghijklmnopqrstuvwxy/collection/0123456789abcdef",
+         "/embed/abcdefghijklmnopqrstuvwxy/collection-0123456789abcdef"},
+    };
+    for (unsigned i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        for (unsigned from = 0; from < 2; from++) {
+            struct edge_address a;
+            char path[EDGE_ADDRESS_PATH_MAX];
+            edge_address_parse(cases[i][from], &a);
+            assert_int_equal(a.place, EDGE_CHANNEL);
+            edge_address_path(&a, true, path);
+            assert_string_equal(path, cases[i][1]);
         }
     }
 }
@@ -301,6 +331,7 @@ int main(void)
         cmocka_unit_test(text__any_bytes_become_valid_text_without_markup),
         cmocka_unit_test(json__in_a_page_is_equal_and_without_tags),
         cmocka_unit_test(address__every_form_is_understood),
+        cmocka_unit_test(address__names_its_frame),
         cmocka_unit_test(file__only_categories_may_have_any_text),
         cmocka_unit_test(url__of_the_site_under_any_of_its_names),
     };
