@@ -5,18 +5,22 @@
 #include "base/system/map_key.h"
 #include "nodes/services/admission/watcher.h"
 #include "nodes/site/audience/standing.h"
+#include "nodes/site/channel_settings.h"
 #include "proto/accounts.pb-c.h"
 #include "proto/lifecycle.pb-c.h"
 #include "views/accounts/private.h"
+#include "views/accounts/private_complete.h"
 #include "views/follows/follows.h"
 
-#define MEMBERSHIPS_MAX 64 /* of a sender; further ones replace the oldest */
+#define CHAT_OFF_SETTING "chat_off"
+#define MEMBERSHIPS_MAX  64 /* of a sender; further ones replace the oldest */
 
 /* An open channel. */
 struct checked_channel {
     struct map_link link;
     struct request_channel channel;
     bool is_public;
+    bool knows_chat_off, is_chat_off;
 };
 
 /* Of a user without a role in the channel. A role depends on bans and on their ends. */
@@ -137,11 +141,32 @@ static void on_account(void *data, const struct view_event *event)
     }
 }
 
+/* `name` is that of a setting's record: CHANNEL.SETTING. */
+static void forget_setting(struct checks *checks, const char *name)
+{
+    size_t len = strcspn(name, ".");
+    MAP_FIND(it, &checks->channels, map_hash(name, len))
+    {
+        container_of(it, struct checked_channel, link)->knows_chat_off = false;
+    }
+}
+
+static void on_private_skipped(void *data, enum view_topic topic, uint32_t partition)
+{
+    struct chat *chat = data;
+    (void)topic;
+    (void)partition;
+    forget_all(&chat->checks);
+}
+
 static void on_private(void *data, const struct view_event *event)
 {
     const Weir__PrivateRecord *r = event->record;
     if (r != NULL && r->body_case == PRIVATE_BODY(CHATTER)) {
         forget_user(data, r->name, strcspn(r->name, ".")); /* see account_private_name */
+    }
+    if (r != NULL && r->body_case == PRIVATE_BODY(SETTING)) {
+        forget_setting(&((struct chat *)data)->checks, r->name);
     }
 }
 
@@ -157,7 +182,8 @@ static void on_lifecycle(void *data, const struct view_event *event)
 void checks_start(struct chat *chat)
 {
     chat->checks.accounts = (struct view_listener){.data = chat, .event = on_account};
-    chat->checks.preferences = (struct view_listener){.data = chat, .event = on_private};
+    chat->checks.preferences =
+        (struct view_listener){.data = chat, .event = on_private, .skipped = on_private_skipped};
     chat->checks.follows = (struct view_listener){.data = chat, .event = on_lifecycle};
     views_listen(chat->views, VIEW_LIFECYCLE, &chat->checks.follows);
     views_listen(chat->views, VIEW_ACCOUNTS, &chat->checks.accounts);
@@ -174,7 +200,7 @@ void checks_stop(struct chat *chat)
 
 /* --- Channels --- */
 
-static const struct checked_channel *channel_of(struct chat *chat, const char *name)
+static struct checked_channel *channel_of(struct chat *chat, const char *name)
 {
     return MAP_GET(&chat->checks.channels, name, struct checked_channel, channel.name);
 }
@@ -189,7 +215,7 @@ static void keep_channel(struct chat *chat, const struct request_channel *channe
     }
     struct checked_channel *kept = malloc(sizeof(*kept));
     if (kept != NULL) {
-        kept->channel = *channel;
+        *kept = (struct checked_channel){.channel = *channel};
         kept->is_public = !watch_broadcast_is_protected(chat->views, channel->name, WATCH_LIVE);
         map_add(&chat->checks.channels, &kept->link, map_hash_text(channel->name));
     }
@@ -222,6 +248,27 @@ bool checks_is_public(struct chat *chat, const char *name)
     forget_after_reset(chat);
     const struct checked_channel *kept = channel_of(chat, name);
     return kept != NULL && kept->is_public;
+}
+
+bool checks_chat_is_off(struct chat *chat, const char *name)
+{
+    forget_after_reset(chat);
+    struct checked_channel *kept = channel_of(chat, name);
+    if (kept != NULL && kept->knows_chat_off) {
+        return kept->is_chat_off;
+    }
+    const struct channel_setting *setting = channel_setting_find(CHAT_OFF_SETTING);
+    if (!private_is_complete(chat->views) || !channel_setting_ready(chat->node, setting)) {
+        return false; /* other channels' chats must not wait for the view */
+    }
+    struct setting_value value;
+    channel_setting_get(chat->node, setting, name, &value);
+    const bool is_off = value.text[0] != '\0';
+    if (kept != NULL) {
+        kept->knows_chat_off = true;
+        kept->is_chat_off = is_off;
+    }
+    return is_off;
 }
 
 /* --- Senders --- */

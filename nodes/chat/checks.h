@@ -23,5 +23,7 @@ void checks_membership(struct conn *c, struct request *r);
 void checks_color(struct conn *c, const struct request *r, char ret_color[PERSON_COLOR_SIZE]);
 /* True: the accounts give the channel no audience. False: ask the view. */
 bool checks_is_public(struct chat *chat, const char *name);
+/* The channel's setting `chat_off`. False also while that can't be read. */
+bool checks_chat_is_off(struct chat *chat, const char *name);
 
 #endif

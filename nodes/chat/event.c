@@ -29,11 +29,16 @@ static bool is_for_other_audience(const struct event *e, const struct chat_item 
     return quoted->append_ms < until_ms && e->item->append_ms >= until_ms;
 }
 
+static bool shows_quote(const struct event *e, const struct chat_item *item)
+{
+    return item->deleted_by == NULL && !chat_author_is_hidden(e->views, item) &&
+           !is_for_other_audience(e, item);
+}
+
 static int put_quote(void *data, const struct chat_item *item)
 {
     const struct event *e = data;
-    bool is_shown = item->deleted_by == NULL && !chat_author_is_hidden(e->views, item) &&
-                    !is_for_other_audience(e, item);
+    bool is_shown = shows_quote(e, item);
     json_put_member(e->out, "text", is_shown ? chat_field(item->record, "text") : "");
     if (is_shown) {
         chat_json_put_details(e->out, item->record);
@@ -41,11 +46,11 @@ static int put_quote(void *data, const struct chat_item *item)
     return 1;
 }
 
-static void quote(const struct event *e, const char *room, int64_t offset, const char *otherwise)
+static void quote(const struct event *e, const char *room, int64_t offset)
 {
     struct event same = *e;
     if (chat_at(e->views, room, offset, put_quote, &same) != 1) {
-        json_put_member(e->out, "text", otherwise);
+        json_put_member(e->out, "text", "");
     }
 }
 
@@ -83,7 +88,7 @@ static void put_message(const struct event *e, const Weir__ChatRecord *r)
     if (m->reply_user[0] != '\0') {
         bytes_printf(e->out, ",\"reply\":{\"target\":%lld", (long long)m->reply_to);
         json_put_member(e->out, "user", m->reply_user);
-        quote(e, r->room, m->reply_to, "");
+        quote(e, r->room, m->reply_to);
         bytes_put_u8(e->out, '}');
     }
 }
@@ -104,13 +109,26 @@ static void put_deleted(const struct event *e, const Weir__ChatRecord *r)
 static void put_restored(const struct event *e, const Weir__ChatRecord *r)
 {
     json_put_number(e->out, "target", r->restore->offset);
-    quote(e, r->room, r->restore->offset, "");
+    quote(e, r->room, r->restore->offset);
+}
+
+static int put_pinned(void *data, const struct chat_item *item)
+{
+    const struct event *e = data;
+    const Weir__ChatRecord *r = item->record;
+    if (r->body_case == CHAT_BODY(MESSAGE) && r->message->n_emotes > 0 && shows_quote(e, item)) {
+        members_put(e->out, "emotes", &r->message->base);
+    }
+    return put_quote(data, item);
 }
 
 static void put_pin(const struct event *e, const Weir__ChatRecord *r)
 {
     bool is_hidden = accounts_hides_author(e->views, r->pin->user, INT64_MAX);
-    quote(e, r->room, r->pin->target, is_hidden ? "" : r->pin->text);
+    struct event same = *e;
+    if (chat_at(e->views, r->room, r->pin->target, put_pinned, &same) != 1) {
+        json_put_member(e->out, "text", is_hidden ? "" : r->pin->text);
+    }
 }
 
 /* Moderators can read what one of them has deleted. */

@@ -2,7 +2,6 @@
  * would. */
 #include <sodium.h>
 #include <stdlib.h>
-#include <strings.h>
 
 #include "nodes/chat/admission/pace.h"
 #include "nodes/chat/checks.h"
@@ -11,6 +10,7 @@
 #include "nodes/chat/person.h"
 #include "nodes/chat/policy.h"
 #include "nodes/chat/shown_names.h"
+#include "nodes/site/gate/emote_scan.h"
 #include "nodes/site/gate/text.h"
 #include "nodes/site/gate/words.h"
 #include "views/accounts/audience.h"
@@ -29,20 +29,44 @@ struct sending {
 
 /* --- Facts --- */
 
-/* False: the channel has no such emote for this author. */
-static bool use_emote(struct sending *s, const char *name, size_t len, uint32_t tier)
+struct emote_search {
+    struct sending *sending;
+    const Weir__ChatEmote *of_channel[CHAT_EMOTES_MAX];
+    size_t n_of_channel;
+    bool knows_tier;
+    uint32_t tier; /* the author's */
+};
+
+static bool may_use(struct emote_search *search, const Weir__ChatEmote *emote)
 {
-    for (size_t i = 0; i < s->policy->stored->n_entries; i++) {
-        const Weir__ChatRecord *e = s->policy->stored->entries[i];
-        size_t at = 0;
-        if (e->body_case != CHAT_BODY(EMOTE) || e->emote->tier > tier ||
-            strncasecmp(e->emote->name, name, len) != 0 || e->emote->name[len] != '\0') {
+    const struct sending *s = search->sending;
+    if (emote->tier == 0 || strcmp(s->c->user, s->r->channel.owner) == 0) {
+        return true;
+    }
+    if (!search->knows_tier) {
+        struct chat_badge badge;
+        int rc = chat_badge_of(s->c->chat->views, s->r->room, s->c->user, s->now_ms, &badge);
+        search->tier = rc == 0 ? badge.tier : 0;
+        search->knows_tier = true;
+    }
+    return emote->tier <= search->tier;
+}
+
+/* False: the channel has no such emote for this author. */
+static bool use_emote(void *data, const struct emote_place *place)
+{
+    struct emote_search *search = data;
+    struct sending *s = search->sending;
+    for (size_t i = 0; i < search->n_of_channel; i++) {
+        const Weir__ChatEmote *emote = search->of_channel[i];
+        if (!emote_place_is(place, emote->name) || !may_use(search, emote)) {
             continue;
         }
-        while (at < s->m->n_emotes && s->emotes[at] != e->emote->name) {
+        size_t at = 0;
+        while (at < s->m->n_emotes && s->emotes[at] != emote->name) {
             at++;
         }
-        s->emotes[at] = e->emote->name;
+        s->emotes[at] = emote->name;
         s->m->n_emotes += at == s->m->n_emotes;
         return true;
     }
@@ -51,21 +75,15 @@ static bool use_emote(struct sending *s, const char *name, size_t len, uint32_t 
 
 static void find_emotes(struct sending *s)
 {
-    struct chat_badge badge = {.tier = UINT32_MAX};
-    if (strchr(s->m->text, ':') != NULL && strcmp(s->c->user, s->r->channel.owner) != 0 &&
-        chat_badge_of(s->c->chat->views, s->r->room, s->c->user, s->now_ms, &badge) != 0) {
-        badge.tier = 0;
+    const Weir__ChatPolicy *stored = s->policy->stored;
+    struct emote_search search = {.sending = s};
+    for (size_t i = 0; i < stored->n_entries && search.n_of_channel < CHAT_EMOTES_MAX; i++) {
+        if (stored->entries[i]->body_case == CHAT_BODY(EMOTE)) {
+            search.of_channel[search.n_of_channel++] = stored->entries[i]->emote;
+        }
     }
     s->m->emotes = s->emotes;
-    s->m->only_emotes = true;
-    for (const char *p = s->m->text; *p != '\0';) {
-        size_t n = words_emote_len(p);
-        if (n == 0 || !use_emote(s, p + 1, n - 2, badge.tier)) {
-            n = s->m->only_emotes ? words_emoji_len(p) : 0;
-        }
-        s->m->only_emotes &= n > 0;
-        p += n > 0 ? n : 1;
-    }
+    s->m->only_emotes = emote_scan(s->m->text, use_emote, &search);
 }
 
 /* A quotation must not show what was written for an earlier audience. */
@@ -151,13 +169,19 @@ static bool passes(struct sending *s)
     struct chat *chat = s->c->chat;
     struct chat_forecast forecast;
     struct chat_ban ban;
+    const bool is_off = checks_chat_is_off(chat, s->r->room);
     if (!request_read(s->c, s->r,
                       chat_forecast(chat->views, s->r->room, s->m, s->now_ms,
-                                    s->policy->stored->n_entries > 0, &forecast))) {
+                                    is_off || s->policy->stored->n_entries > 0, &forecast))) {
         return false;
     }
     if (forecast.verdict == VERDICT_DUPLICATE) {
         return true;
+    }
+    if (is_off) { /* with the code of the mode that clients know, but also for the owner */
+        conn_error(s->c, verdict_name(VERDICT_PAUSED), s->r->nonce,
+                   "the owner of %s has turned the chat off", s->r->room);
+        return false;
     }
     /* Bans and slow mode end by the log's time: a clock behind it would prolong them. */
     if (forecast.verdict != VERDICT_OK && s->now_ms + CHAT_CLOCK_BEHIND_MS >= chat->log_ms) {

@@ -134,6 +134,7 @@ const struct channel_setting channel_settings[] = {
      .has_own_form = true, .rules = VIEW_RULES_16},
     {RESTREAM_TRACK_SETTING, SETTING_LINE, 20, API_OWNER, .normalise = normalise_track,
      .has_own_form = true, .rules = VIEW_RULES_16},
+    {"chat_off", SETTING_FLAG, 1, API_OWNER, .is_public = true, .rules = VIEW_RULES_16},
     {0},
 };
 

@@ -5,7 +5,7 @@
 #include <strings.h>
 
 #include "nodes/runtime/json/members.h"
-#include "nodes/site/gate/words.h"
+#include "nodes/site/gate/emote_scan.h"
 
 struct writer {
     struct bytes *out;
@@ -114,29 +114,48 @@ static void put_user(struct writer *w, const json_t *e, const char *user)
     }
 }
 
+struct emote_tag {
+    struct bytes *out;
+    const char *text, *name;
+    bool has_names, has_places; /* in the tag, and of this name */
+};
+
+static size_t count_code_points(const char *from, const char *to)
+{
+    size_t n = 0;
+    for (; from < to; from++) {
+        n += (*from & 0xc0) != 0x80;
+    }
+    return n;
+}
+
+static bool put_emote_place(void *data, const struct emote_place *place)
+{
+    struct emote_tag *tag = data;
+    if (!emote_place_is(place, tag->name)) {
+        return false;
+    }
+    if (!tag->has_places) {
+        bytes_printf(tag->out, "%s%s", tag->has_names ? "/" : "", tag->name);
+    }
+    size_t first = count_code_points(tag->text, place->start);
+    bytes_printf(tag->out, "%c%zu-%zu", tag->has_places ? ',' : ':', first,
+                 first + (size_t)(place->end - place->start) - 1);
+    tag->has_names = tag->has_places = true;
+    return true;
+}
+
 /* name:first-last,first-last/name:... in code points. */
 static void put_emotes(struct writer *w, const json_t *e)
 {
     const json_t *names = json_object_get(e, "emotes");
-    const char *between = "";
+    struct emote_tag tag = {.out = w->out, .text = text_of(e, "text")};
     irc_put_tag(w->out, "emotes", "");
     for (size_t i = 0; i < json_array_size(names); i++) {
-        const char *name = json_string_value(json_array_get(names, i));
-        if (name == NULL) {
-            continue;
-        }
-        size_t n = strlen(name), at = 0, found = 0;
-        for (const char *p = text_of(e, "text"); *p != '\0'; at += (*p++ & 0xc0) != 0x80) {
-            if (words_emote_len(p) != n + 2 || strncasecmp(p + 1, name, n) != 0) {
-                continue;
-            }
-            if (found++ == 0) {
-                bytes_printf(w->out, "%s%s", between, name);
-            }
-            bytes_printf(w->out, "%c%zu-%zu", found == 1 ? ':' : ',', at, at + n + 1);
-            between = "/";
-            p += n + 1;
-            at += n + 1;
+        tag.name = json_string_value(json_array_get(names, i));
+        tag.has_places = false;
+        if (tag.name != NULL) {
+            (void)emote_scan(tag.text, put_emote_place, &tag);
         }
     }
 }

@@ -7,6 +7,7 @@
 #include "base/system/cpu_limit.h"
 #include "base/text/strbuf.h"
 #include "nodes/site/audience/standing.h"
+#include "nodes/site/gate/emote_scan.h"
 #include "nodes/site/gate/text.h"
 #include "nodes/site/gate/words.h"
 #include "proto/messages.h"
@@ -145,23 +146,16 @@ static void check_standing(const struct gate_request *r, struct gate_answer *ans
     }
 }
 
-static bool has_only_emotes(const struct gate_policy *policy, const char *text)
+static bool is_emote(void *data, const struct emote_place *place)
 {
-    while (*text != '\0') {
-        size_t n = words_emoji_len(text), code = words_emote_len(text);
-        for (size_t i = 0; code > 0 && i < policy->stored->n_entries; i++) {
-            const Weir__ChatRecord *e = policy->stored->entries[i];
-            if (e->body_case == CHAT_BODY(EMOTE) && strlen(e->emote->name) == code - 2 &&
-                strncasecmp(e->emote->name, text + 1, code - 2) == 0) {
-                n = code;
-            }
+    const struct gate_policy *policy = data;
+    for (size_t i = 0; i < policy->stored->n_entries; i++) {
+        const Weir__ChatRecord *e = policy->stored->entries[i];
+        if (e->body_case == CHAT_BODY(EMOTE) && emote_place_is(place, e->emote->name)) {
+            return true;
         }
-        if (n == 0) {
-            return false;
-        }
-        text += n;
     }
-    return true;
+    return false;
 }
 
 static int check_modes(const struct gate_request *r, enum gate_kind kind, Weir__ChatMessage *m,
@@ -198,7 +192,7 @@ static int check_text(const struct gate_request *r, enum gate_kind kind, const c
     (void)standing_role(r->views, r->channel, r->user, env_wall_ms(r->env), &role);
     if (rc == 0 && text[0] != '\0' && role < ACCOUNT_VIP) {
         m.has_link = words_have_link(text, normal);
-        m.only_emotes = kind != GATE_MESSAGE || has_only_emotes(&policy, text);
+        m.only_emotes = kind != GATE_MESSAGE || emote_scan(text, is_emote, &policy);
         rc = check_modes(r, kind, &m, answer);
     }
     if (rc == 0) {

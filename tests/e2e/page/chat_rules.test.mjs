@@ -85,7 +85,7 @@ test('settings take texts as people type them, and refuse others without a chang
   assert.equal(changed.settings.chat_rules.length, 1000);
   const open = await cluster.nodes[0].json('/api/channels/noor');
   const tiers = ['tier1_name', 'tier2_name', 'tier3_name'];
-  assert.deepEqual(Object.keys(open.settings), ['chat_rules', ...tiers]);
+  assert.deepEqual(Object.keys(open.settings), ['chat_rules', ...tiers, 'chat_off']);
   const exported = await (await owner.api('GET', '/api/me/export')).text();
   assert.ok(exported.includes('é'.repeat(1000)));
 });

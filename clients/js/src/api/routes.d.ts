@@ -232,8 +232,8 @@ export interface Routes {
     placeholder?: boolean; encode?: string; prices?: string; shown_name?: string;
     chat_rules?: string; no_recording?: boolean; embed_sites?: string; paywall_preview?: boolean;
     tier1_name?: string; tier1_text?: string; tier2_name?: string; tier2_text?: string;
-    tier3_name?: string; tier3_text?: string; recorded_track?: string; restream_track?: string },
-    A.ChannelForm];
+    tier3_name?: string; tier3_text?: string; recorded_track?: string; restream_track?: string;
+    chat_off?: boolean }, A.ChannelForm];
   'PUT /api/admin/channels/*/storage': [{ quota_mib?: number; retain_days?: number;
     retain_mib?: number; clips?: boolean }, A.StorageUse];
   'PUT /api/admin/channels/*/suspension': [{ reason?: string }, object];
@@ -295,7 +295,8 @@ export interface Routes {
     encode?: string; prices?: string; shown_name?: string; chat_rules?: string;
     no_recording?: boolean; embed_sites?: string; paywall_preview?: boolean; tier1_name?: string;
     tier1_text?: string; tier2_name?: string; tier2_text?: string; tier3_name?: string;
-    tier3_text?: string; recorded_track?: string; restream_track?: string }, A.ChannelForm];
+    tier3_text?: string; recorded_track?: string; restream_track?: string; chat_off?: boolean },
+    A.ChannelForm];
   'PUT /api/channels/*/storage': [{ retain_days?: number; retain_mib?: number; clips?: boolean },
     A.StorageUse];
   'PUT /api/channels/*/trash/*': [Empty, object];

@@ -55,7 +55,11 @@ function complete(fields: SettingField[], values: Record<string, unknown>) {
 }
 
 /** These have their own pages. */
-const PAGES: Record<string, string> = { chat_rules: 'chat', embed_sites: 'embedding' };
+const PAGES: Record<string, string> = {
+  chat_rules: 'chat',
+  chat_off: 'chat',
+  embed_sites: 'embedding',
+};
 
 function SettingFields({ channel, page }: { channel: string; page?: string }) {
   const path = `/api/channels/${channel}/settings` as const;

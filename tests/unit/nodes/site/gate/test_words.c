@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,6 +11,7 @@
 
 #include "nodes/chat/irc/slash.h"
 #include "nodes/chat/sample.h"
+#include "nodes/site/gate/emote_scan.h"
 #include "nodes/site/gate/filter.h"
 #include "nodes/site/gate/words.h"
 
@@ -134,12 +136,83 @@ static void sample__keeps_the_rate_and_counts_the_rest(void **state)
     assert_int_equal(admitted + reported + s.skipped, 10000);
 }
 
+struct marking {
+    const char *rest; /* of the text */
+    char marked[512];
+};
+
+static bool mark_emote(void *data, const struct emote_place *place)
+{
+    struct marking *m = data;
+    if (!emote_place_is(place, "marahi") && !emote_place_is(place, "wave") &&
+        !emote_place_is(place, "1")) {
+        return false;
+    }
+    size_t n = strlen(m->marked);
+    (void)snprintf(m->marked + n, sizeof(m->marked) - n, "%.*s{%.*s}",
+                   (int)(place->start - m->rest), m->rest, (int)(place->end - place->start),
+                   place->start);
+    m->rest = place->end;
+    return true;
+}
+
+static void expect_emotes(const char *expected)
+{
+    char text[256];
+    size_t n = 0;
+    for (const char *p = expected; *p != '\0'; p++) {
+        if (*p != '{' && *p != '}') {
+            text[n++] = *p;
+        }
+    }
+    text[n] = '\0';
+    struct marking m = {.rest = text};
+    (void)emote_scan(text, mark_emote, &m);
+    n = strlen(m.marked);
+    (void)snprintf(m.marked + n, sizeof(m.marked) - n, "%s", m.rest);
+    assert_string_equal(m.marked, expected);
+}
+
+static void emotes__are_codes_and_whole_words(void **state)
+{
+    char line[256];
+    FILE *examples = fopen("tests/golden/chat/emote_words.txt", "r");
+    (void)state;
+    assert_non_null(examples);
+    while (fgets(line, sizeof(line), examples) != NULL) {
+        line[strcspn(line, "\n")] = '\0';
+        if (line[0] != '#') {
+            expect_emotes(line);
+        }
+    }
+    assert_int_equal(fclose(examples), 0);
+}
+
+static void emotes__fill_a_message_with_emoji_and_spaces(void **state)
+{
+    static const struct {
+        const char *text;
+        bool has_only_emotes;
+    } rows[] = {
+        {"maraHi", true}, {"wave :wave: 👍🏽 2️⃣", true}, {"wave hello", false}, {"wave!", false},
+        {"2", false},     {":unknown:", false},
+    };
+    (void)state;
+    EACH(i, rows)
+    {
+        struct marking m = {.rest = rows[i].text};
+        assert_int_equal(emote_scan(rows[i].text, mark_emote, &m), rows[i].has_only_emotes);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(filters__match_what_people_type),
         cmocka_unit_test(links__differ_from_sentences),
         cmocka_unit_test(emoji__include_sequences),
+        cmocka_unit_test(emotes__are_codes_and_whole_words),
+        cmocka_unit_test(emotes__fill_a_message_with_emoji_and_spaces),
         cmocka_unit_test(commands__take_durations),
         cmocka_unit_test(sample__keeps_the_rate_and_counts_the_rest),
     };
