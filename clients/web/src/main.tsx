@@ -7,6 +7,7 @@ import './style/base.css';
 import './style/parts.css';
 import './style/forms.css';
 import './style/player.css';
+import './style/stage.css';
 import './style/chat.css';
 import './style/community.css';
 import './style/screens.css';
@@ -31,6 +32,7 @@ import {
   type Place,
   type Screen,
 } from './app/router';
+import { screenChanges } from './app/screen_changes';
 import { restoreScroll } from './app/scroll';
 import { followLogIns, loadMe } from './app/session';
 import { message, toast } from './app/toast';
@@ -74,6 +76,7 @@ async function show(href: string): Promise<void> {
   const changes = (shown.value?.changes ?? 0) + (before && !isSame ? 1 : 0);
   if (!before && message.peek() === t.problems.no_answer) message.value = '';
   if (!isSame) forgetRefusals();
+  screenChanges.value = changes;
   shown.value = { place, View, changes };
   if (['home', 'category', 'search'].includes(place.screen)) prepare('channel');
   if (place.screen === 'login') prepare('signup');

@@ -28,7 +28,7 @@ function watching() {
   };
   timeline.overview.value = { live: false, duration_ms: 100_000, cuts: [] };
   timeline.isWatched.value = true;
-  const newPlayer = () => new Rewind(video, engine, timeline, true);
+  const newPlayer = () => new Rewind(video, engine, timeline, true, new AbortController().signal);
   const rewind = newPlayer();
   const run = (seconds, speed) => {
     for (let i = 0; i < seconds; i++, now += 1000) {
@@ -130,7 +130,7 @@ function recorded(omitted, position) {
   const overviewOf = (cuts) => ({ live: false, duration_ms: 100_000, cuts, omitted: cuts });
   timeline.overview.value = overviewOf(omitted);
   video.currentTime = timeline.timeOf(position);
-  const rewind = new Rewind(video, engine, timeline, false);
+  const rewind = new Rewind(video, engine, timeline, false, new AbortController().signal);
   const cutTo = (cuts) => {
     globalThis.fetch = async () => new Response(JSON.stringify(overviewOf(cuts)));
     return timeline.load(true);

@@ -46,7 +46,8 @@ export function useLoaded<T>(
       let wait = everyMs;
       try {
         const isRefresh = everyMs > 0 && timer !== undefined;
-        const value = document.hidden && isRefresh ? undefined : await load(isRefresh);
+        const isUnseen = document.hidden && !document.pictureInPictureElement;
+        const value = isUnseen && isRefresh ? undefined : await load(isRefresh);
         if (!isOver && value !== undefined) set({ key, value, failed: false });
         failures = 0;
       } catch {

@@ -71,7 +71,7 @@ async function checkRight(channel: string, { broadcast, clip }: Subject): Promis
 }
 
 /** The player of a recording holds much video, so the page asks whether the right goes on. */
-function RightCheck({ channel, past }: { channel: string; past: Subject }) {
+export function RightCheck({ channel, past }: { channel: string; past: Subject }) {
   useRepeated(() => checkRight(channel, past), JSON.stringify([channel, past]));
   return null;
 }

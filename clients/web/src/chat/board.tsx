@@ -1,8 +1,7 @@
-// Stands over the oldest lines: the pinned message, polls, predictions and a raid.
-import { useEffect, useRef, useState } from 'preact/hooks';
+// Stands over the oldest lines: the pinned message, polls and predictions.
+import { useRef, useState } from 'preact/hooks';
 import { replace } from '../app/dom';
 import { clock, number } from '../app/format';
-import { go } from '../app/router';
 import { Icon } from '../parts/icon';
 import { userName } from '../app/session';
 import { SubscribeToChat } from '../parts/subscribe';
@@ -13,7 +12,6 @@ import { textNodes } from './line';
 
 const RESULT_S = 60;
 const USUAL_STAKE = 10;
-const RAID_MS = 10_000;
 const SAMPLED_MS = 10_000;
 
 function Pinned({ room, pin }: InRoom & { pin: Pin }) {
@@ -158,32 +156,8 @@ function Choosing({ room, contest: c }: InRoom & { contest: Contest }) {
   );
 }
 
-function Raid({ room, channel, time }: InRoom & { channel: string; time: number }) {
-  const left = useSecondsUntil(room, time + RAID_MS);
-  const [wasSeen] = useState(left > 0); // a page that was offline stays
-  useEffect(() => {
-    if (wasSeen && left <= 0) go(`/${channel}`);
-  }, [left <= 0]);
-  return left <= 0 ? null : (
-    <div class="row">
-      <a class="grow" href={`/${channel}`}>
-        {t.raidIn(channel, Math.ceil(left))}
-      </a>
-      <button
-        type="button"
-        class="quiet"
-        onClick={() => {
-          room.raid.value = undefined;
-        }}
-      >
-        {t.stay}
-      </button>
-    </div>
-  );
-}
-
-export function Board({ room, followsRaids }: InRoom & { followsRaids: boolean }) {
-  const [pin, raid] = [room.pin.value, room.raid.value];
+export function Board({ room }: InRoom) {
+  const pin = room.pin.value;
   const isSampled = useSecondsUntil(room, room.sampledAt.value + SAMPLED_MS) > 0;
   const you = room.you.value;
   const mayWrite = you
@@ -197,9 +171,6 @@ export function Board({ room, followsRaids }: InRoom & { followsRaids: boolean }
         <p class="muted small" role="status">
           {t.sampled}
         </p>
-      )}
-      {raid && followsRaids && (
-        <Raid key={raid.time} room={room} channel={raid.channel} time={raid.time} />
       )}
       {pin && <Pinned key={pin.target} room={room} pin={pin} />}
       {Object.values(room.contests.value).map((c) => (

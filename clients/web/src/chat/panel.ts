@@ -152,7 +152,7 @@ export class ChatPanel {
     this.compose.element.addEventListener('input', () => {
       if (Date.now() - this.rulesAt > RULES_MS) this.showRules();
     });
-    render(createElement(Board, { room: state, followsRaids: options.links === true }), this.board);
+    render(createElement(Board, { room: state }), this.board);
     render(
       createElement(Dialogs, {
         room: state,

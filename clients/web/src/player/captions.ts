@@ -33,13 +33,30 @@ function delay(cue: VTTCue, now: number): void {
 
 const FIRST = 'textTrack1'; // hls.js's name of the first caption channel
 const tracks = new WeakMap<HTMLVideoElement, Map<string, TextTrack>>();
+/** Those that only an earlier source has used. */
+const retired = new WeakSet<TextTrack>();
 
-/** A video can't lose a track, so both modes use the same ones. */
+/** A video can't lose a track, so both modes and all sources use the same ones. */
 export function trackOf(video: HTMLVideoElement, id: string, language = ''): TextTrack {
   const own = tracks.get(video) ?? new Map<string, TextTrack>();
   tracks.set(video, own);
   if (!own.has(id)) own.set(id, video.addTextTrack('captions', '', language));
-  return own.get(id)!;
+  const track = own.get(id)!;
+  if (retired.delete(track)) track.mode = 'hidden';
+  return track;
+}
+
+export function isRetired(track: TextTrack): boolean {
+  return retired.has(track);
+}
+
+/** The next source may have other languages. */
+export function retireCaptions(video: HTMLVideoElement): void {
+  clearCaptions(video);
+  tracks.get(video)?.forEach((track) => {
+    track.mode = 'disabled';
+    retired.add(track);
+  });
 }
 
 export function forget(track: TextTrack, before: number): void {

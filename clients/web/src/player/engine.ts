@@ -7,7 +7,7 @@ import * as delivery from '../net/delivery';
 import { forTv } from '../net/profile';
 import { t } from '../text';
 import { Attention } from './attention';
-import { clearCaptions } from './captions';
+import { clearCaptions, isRetired } from './captions';
 import { BEGINNING, control, modeAtStart, qualityOf } from './control/controller';
 import { SOUND, type Conditions, type Mode, type Preference } from './control/types';
 import { Fallback } from './fallback';
@@ -184,7 +184,7 @@ export class Engine {
   /** The encoder's captions, and timed text. */
   captions(): TextTrack[] {
     return [...this.video.textTracks].filter(
-      (track) => track.kind === 'captions' || track.kind === 'subtitles',
+      (track) => ['captions', 'subtitles'].includes(track.kind) && !isRetired(track),
     );
   }
 
@@ -233,7 +233,7 @@ export class Engine {
       .get(url)
       .then((answer) => (answer.ok ? answer.text() : ''))
       .catch(() => '');
-    if (text === '' || url !== this.url) return;
+    if (text === '' || url !== this.url || this.listeners.signal.aborted) return;
     const { videos, sounds } = parseMaster(text, new URL(this.url, location.origin).href);
     const known = url === this.offerUrl ? this.offer.videos.length : Infinity;
     this.offer = {

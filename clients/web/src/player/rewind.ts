@@ -24,16 +24,15 @@ export class Rewind {
     private readonly engine: Engine,
     private readonly timeline: Timeline,
     private readonly live: boolean,
+    signal: AbortSignal,
   ) {
     this.revision = timeline.revision;
     this.isPaused = false;
-    timeline.jump = (to, rate) => this.seek(to, rate);
+    timeline.jump = (to, rate) => signal.aborted || this.seek(to, rate);
     if (timeline.isRewound.peek()) this.playFrom(timeline.position.peek());
     else if (this.hasEnded) this.playRest(POSITION_ERROR_S);
-    video.addEventListener('pause', () => {
-      this.isPaused = !document.hidden && !video.error && !video.ended;
-    });
-    video.addEventListener('play', () => this.onPlay());
+    video.addEventListener('pause', () => this.onPause(), { signal });
+    video.addEventListener('play', () => this.onPlay(), { signal });
   }
 
   get behind(): number {
@@ -110,6 +109,10 @@ export class Rewind {
     else if (this.live && !this.isGrowing && (video.ended || timeline.isGone)) this.playNext();
     else if (isLoaded && this.revision !== timeline.revision) this.reload();
     else if (isLoaded) this.tickRecording();
+  }
+
+  private onPause(): void {
+    this.isPaused = !document.hidden && !this.video.error && !this.video.ended;
   }
 
   private onPlay(): void {

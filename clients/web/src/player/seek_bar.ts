@@ -44,14 +44,11 @@ export class SeekBar {
   private readonly label = h('bdi', { class: 'one small num' });
   private readonly preview = h('div', { class: 'preview', hidden: true }, this.image, this.label);
   readonly element = h('div', { class: 'seek' }, this.marks, this.input, this.preview);
+  private timeline: Timeline | undefined;
   private drawn: Overview | undefined;
   private isDragged = false;
 
-  constructor(
-    private readonly timeline: Timeline | undefined,
-    seek: (to: number) => void,
-    move: (by: number) => void,
-  ) {
+  constructor(seek: (to: number) => void, move: (by: number) => void) {
     const { input, image } = this;
     const release = () => {
       this.isDragged = false;
@@ -82,6 +79,14 @@ export class SeekBar {
     image.onload = image.onerror = () => {
       image.hidden = image.naturalWidth === 0;
     };
+  }
+
+  follow(timeline: Timeline | undefined): void {
+    this.timeline = timeline;
+    this.drawn = undefined;
+    this.isDragged = false;
+    this.preview.hidden = true;
+    this.marks.replaceChildren();
   }
 
   show(start: number, end: number, at: number, text: string): void {

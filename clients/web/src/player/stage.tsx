@@ -1,31 +1,35 @@
-// The player's place in a screen. When playing fails it says so, and begins again where it was.
-import type { ComponentChildren } from 'preact';
-import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { siteCover } from '../brand/brand';
+// The player's place in a screen. When the screen goes, the video may play on in the mini player.
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { screenChanges } from '../app/screen_changes';
 import type { Stream } from '../net/api';
-import { backoffMs } from 'weir-client/net/backoff';
-import { SiteImage } from '../parts/site_image';
-import { t } from '../text';
 import { noteAudience } from '../net/crowd';
-import { followViewing } from '../videos/viewing';
-import { findPoster, picture } from './picture';
-import { Player } from './player';
-import { Reporter } from './quality/reporter';
+import { channelLabel } from '../parts/channel_identity';
+import { t } from '../text';
+import { current } from './current';
+import { closeMini, playOnInMini } from './mini';
+import { thePlayer, type Slot } from './player';
+import type { About, Playing } from './playing';
+import { StageFrame } from './stage_frame';
 import type { Timeline } from './timeline';
 
-const RESTARTS = { firstMs: 1000, maxMs: 8000, factor: 1.5 };
+export { StageMessage } from './stage_frame';
 
 interface Props {
   url: string;
   live: boolean;
   channel: string;
   thumbnail: string | null;
+  about?: Partial<Pick<About, 'title' | 'who' | 'page'>>;
+  /** Where a recording begins, unless the player plays it already. */
   start?: number;
+  /** The position that the URL asks for. A new one applies also to a video that plays already. */
+  asked?: number;
+  /** Another value loads the video again. */
+  revision?: number;
   timeline?: Timeline;
   hasTheatre?: boolean;
   isMuted?: boolean;
-  /** Of a live stream. Only a sample of a large audience reports. */
-  viewers?: number;
+  stream?: Stream;
   /** Leads to the next video when a recording has played to its end. */
   ended?: () => void;
 }
@@ -41,141 +45,82 @@ function usePlaced(timeline: Timeline | undefined, start: number): boolean {
   return isPlaced;
 }
 
-export function Stage({
-  url,
-  live,
-  channel,
-  thumbnail,
-  start = 0,
-  timeline,
-  hasTheatre = false,
-  isMuted = false,
-  viewers = 0,
-  ended,
-}: Props) {
-  const onEnd = useRef(ended);
-  onEnd.current = ended;
+function aboutOf({ channel, thumbnail, about }: Props): About {
+  const who = about?.who || channel;
+  return {
+    channel,
+    thumbnail,
+    who,
+    title: about?.title || who,
+    page: about?.page ?? `/${channel}`,
+  };
+}
+
+/** Gives the source what may change while it plays. */
+function update(playing: Playing, props: Props): void {
+  const { stream, asked } = props;
+  playing.describe(aboutOf(props));
+  playing.stream = stream;
+  playing.ended = props.ended;
+  playing.reporter.viewers = stream?.viewers ?? 0;
+  const isNew = asked !== undefined && asked !== playing.asked;
+  playing.asked = asked;
+  if (isNew && playing.video.played.length > 0) playing.seek(asked);
+}
+
+function leave(slot: Slot, playing: Playing, isScreenGone: boolean): void {
+  const player = thePlayer();
+  if (player.slot !== slot) return; // another stage has taken it
+  player.putAside();
+  if (!isScreenGone || !playOnInMini(playing)) player.stop();
+}
+
+export function Stage(props: Props) {
+  const { url, live, channel, start = 0, revision = 0, timeline, isMuted = false } = props;
   const host = useRef<HTMLDivElement>(null);
-  const at = useRef(start);
-  const restarts = useRef(0); // since it last played
-  const [isLost, lose] = useState(false);
-  const [turn, again] = useState(0);
-  const reporter = useRef<Reporter | null>(null); // outlives a failed player, so that the wait for the next one counts
-  useLayoutEffect(() => {
-    const own = (reporter.current = new Reporter(channel, live));
-    return () => own.close();
-  }, [url]);
-  useLayoutEffect(() => {
-    reporter.current!.viewers = viewers;
-  }, [url, viewers]);
+  const own = useRef<Playing | undefined>(undefined);
+  const viewers = props.stream?.viewers ?? 0;
   useLayoutEffect(() => noteAudience(channel, viewers), [channel, viewers]);
-  useLayoutEffect(() => {
-    if (!live || !timeline) return undefined;
-    timeline.isWatched.value = true;
-    return () => {
-      timeline.isWatched.value = false;
-    };
-  }, [timeline]);
-  // A player that keeps failing must not load them each time.
-  const tile = useMemo(() => picture(channel, thumbnail), [channel, thumbnail]);
-  const poster = useMemo(() => (thumbnail ? findPoster(thumbnail) : undefined), [thumbnail]);
   const isPlaced = usePlaced(live ? undefined : timeline, start);
   useLayoutEffect(() => {
     if (!isPlaced) return undefined;
-    let timer: number | undefined;
-    const player = new Player({
-      url,
-      live,
-      timeline,
-      hasTheatre,
-      isMuted,
-      start: live ? undefined : at.current,
-      picture: tile,
-      hasSequel: () => onEnd.current !== undefined,
-      lost: () => {
-        if (timer !== undefined) return;
-        const time = player.video.currentTime;
-        if (time > 0) at.current = timeline?.overview.peek() ? timeline.position.peek() : time;
-        lose(true);
-        reporter.current!.countError();
-        timer = window.setTimeout(
-          () => again((n) => n + 1),
-          backoffMs(RESTARTS, restarts.current++),
-        );
-      },
-    });
-    void poster?.then((address) => {
-      player.video.poster = address;
-    });
-    host.current!.replaceChildren(player.element);
-    reporter.current!.follow(player.video);
-    if (timeline && !live) followViewing(player.video, timeline, () => onEnd.current?.());
-    player.video.addEventListener('playing', () => {
-      restarts.current = 0;
-      lose(false);
-    });
-    return () => {
-      clearTimeout(timer);
-      player.close();
-    };
-  }, [url, turn, isPlaced]);
+    const screen = screenChanges.peek();
+    const slot = { element: host.current!, hasTheatre: props.hasTheatre === true, isMini: false };
+    const source = { url, live, start, timeline, isMuted, revision };
+    const playing = (own.current = thePlayer().show(slot, source, aboutOf(props)));
+    closeMini();
+    return () => leave(slot, playing, screenChanges.peek() !== screen);
+  }, [url, revision, isPlaced]);
+  useLayoutEffect(() => own.current && update(own.current, props));
   return (
-    <div class="stage">
+    <StageFrame hasPlayer>
       <div class="inner" ref={host} />
-      {isLost && (
+      {current.value?.isLost.value && (
         <div class="over" role="status">
           <strong>{t.stopped}</strong>
           <span>{t.stoppedText}</span>
         </div>
       )}
-    </div>
+    </StageFrame>
   );
 }
 
 /** The player of a live stream. It plays on when the stream is divided into another broadcast. */
 export function LiveStage({
   stream,
+  about,
   ...more
-}: { stream: Stream } & Pick<Props, 'timeline' | 'hasTheatre' | 'isMuted'>) {
+}: { stream: Stream } & Pick<Props, 'timeline' | 'hasTheatre' | 'isMuted' | 'about'>) {
   return (
     <Stage
-      key={stream.started_ms}
       url={stream.playlist}
+      revision={stream.started_ms}
       live
       channel={stream.channel}
       thumbnail={stream.thumbnail}
-      viewers={stream.viewers}
+      stream={stream}
+      about={{ title: stream.title, who: channelLabel(stream.channel, stream), ...about }}
       {...more}
     />
-  );
-}
-
-/** What stands in the player's place while nothing plays. */
-export function StageMessage({
-  title,
-  text,
-  picture,
-  isBusy = false,
-  isTall = isBusy,
-  children,
-}: {
-  children?: ComponentChildren;
-  title: string;
-  text?: string;
-  picture?: string;
-  isBusy?: boolean;
-  isTall?: boolean;
-}) {
-  return (
-    <div class={isTall ? 'stage' : 'stage low'}>
-      <div class={picture ? 'player still own' : 'player still'} role="status">
-        <SiteImage path={picture ?? siteCover()} />
-        <div class="over">
-          {isBusy ? <span class="live flow">{title}</span> : <h2 class="big">{title}</h2>}
-          {text && <p>{text}</p>}
-          {children}
-        </div>
-      </div>
-    </div>
   );
 }

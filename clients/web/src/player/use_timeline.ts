@@ -3,6 +3,7 @@ import { useEffect, useLayoutEffect, useMemo } from 'preact/hooks';
 import { beforeLogOut } from '../app/session';
 import { notePosition, resumeAt, sendPositions, viewer } from '../home/positions';
 import { useCalm } from './calm';
+import { current } from './current';
 import { LOAD_MS, Timeline, type PositionStore } from './timeline';
 
 /** A video that plays on after a log-out is not noted for the next user. */
@@ -11,9 +12,16 @@ export function storeOfViewer(): PositionStore {
   return { resumeAt, notePosition, isOpen: () => viewer.peek() === first };
 }
 
+/** The player's own, if it plays this recording: then it plays on. */
+function timelineOf(channel: string, broadcast: string): Timeline {
+  const { timeline, live } = current.peek()?.source ?? {};
+  if (!live && timeline?.channel === channel && timeline.broadcast === broadcast) return timeline;
+  return new Timeline(channel, broadcast, storeOfViewer(), true);
+}
+
 export function useTimeline(channel: string, broadcast: string | undefined): Timeline | undefined {
   const timeline = useMemo(
-    () => (broadcast ? new Timeline(channel, broadcast, storeOfViewer(), true) : undefined),
+    () => (broadcast ? timelineOf(channel, broadcast) : undefined),
     [channel, broadcast],
   );
   useRefreshed(timeline);

@@ -20,6 +20,7 @@ import { Tabs } from '../parts/tabs';
 import { useThanks } from '../parts/thanks';
 import { Replay } from '../player/replay';
 import { Stage, StageMessage } from '../player/stage';
+import { OverStage } from '../player/stage_frame';
 import { useTimeline } from '../player/use_timeline';
 import { Chapters } from '../recording/chapters';
 import { ClipButton } from '../recording/clips';
@@ -28,8 +29,8 @@ import { t } from '../text';
 import { startOf } from '../text/forms';
 import { useIsPhone } from '../videos/channel_tabs';
 import { MoreVideos } from '../videos/library';
-import { editorLink } from '../videos/links';
-import { playOn, SeriesBar, useSeries } from '../videos/series';
+import { editorLink, videoLink } from '../videos/links';
+import { SeriesBar, useSeries, useUpNext } from '../videos/series';
 import { useEditor } from './channel';
 
 const Captions = later(async () => (await import('../recording/captions')).Captions);
@@ -75,6 +76,7 @@ export default function PastBroadcast({ name, id, query }: Place) {
   };
   const hasChat = !one?.uploaded;
   const series = useSeries(name, id, query.get('collection'));
+  const upNext = useUpNext(name, series);
   const isOffered: Record<string, boolean> = {
     chapters: !lacksChapters,
     series: Boolean(series),
@@ -150,17 +152,19 @@ export default function PastBroadcast({ name, id, query }: Place) {
         live={false}
         channel={name}
         thumbnail={one.thumbnail}
+        about={{ title, who, page: videoLink(name, id, query.get('collection') ?? undefined) }}
         start={start}
+        asked={asked < length ? asked : undefined}
         timeline={timeline}
         hasTheatre
-        ended={series && (() => playOn(name, series))}
+        ended={upNext.begin}
       />
     );
   };
   return (
     <div class={hasChat ? 'watch' : 'watch alone'} style={{ '--hue': hue(name) }} data-tab={tab}>
       <main id="main" tabIndex={-1}>
-        {stage()}
+        <OverStage.Provider value={upNext.notice}>{stage()}</OverStage.Provider>
         <div class="info">
           <ChannelAvatar name={name} of={value?.channel} size="l" />
           <div class="grow">

@@ -8,6 +8,7 @@ import { categoryPath, go, pageNamed, type Place } from '../app/router';
 import { expectedUser } from '../app/session';
 import { takeFirst } from '../app/state';
 import { LiveRefused, liveRefusalOf } from '../audience/guard';
+import type { ChatPanel } from '../chat/panel';
 import * as api from '../net/api';
 import type { OwnRoles } from '../net/api';
 import { ChannelAvatar, channelLabel, ChannelName } from '../parts/channel_identity';
@@ -19,10 +20,12 @@ import { ReportButton } from '../parts/report';
 import { ShareButton } from '../parts/share';
 import { SupportButtons } from '../parts/subscribe';
 import { useThanks } from '../parts/thanks';
+import { Raid } from '../player/raid';
 import { Replay } from '../player/replay';
 import { LiveStage, StageMessage } from '../player/stage';
+import { OverStage, StageFrame } from '../player/stage_frame';
 import type { Timeline } from '../player/timeline';
-import { useWatched } from '../player/watched';
+import { playedStream, useWatched } from '../player/watched';
 import { Missed } from '../recording/chapters';
 import { ClipButton } from '../recording/clips';
 import { CutButton } from '../recording/cut';
@@ -32,6 +35,8 @@ import { OfflineStage } from '../videos/offline';
 
 const LIVE_MS = 3000;
 const CHANNEL_MS = 30_000;
+/** People come to these for the videos, so only a stream takes the place above them. */
+const LIBRARY_TABS = ['videos', 'collections', 'clips'];
 
 /** Owners and editors manage the channel. */
 export function useEditor(name: string, owner: string | undefined): boolean {
@@ -156,7 +161,7 @@ export default function Channel(place: Place) {
     name,
     async (isRefresh) => (await api.stream(name, isRefresh)) ?? null,
     LIVE_MS,
-    isFirst ? first.stream : api.justListed(name),
+    isFirst ? first.stream : (playedStream(name) ?? api.justListed(name)),
   );
   const refused = liveRefusalOf(name);
   const stream = refused ? undefined : (live.value ?? undefined);
@@ -166,6 +171,7 @@ export default function Channel(place: Place) {
   const isRewound = timeline?.isRewound.value === true;
   const [hasLiveChat, showLiveChat] = useState(false);
   useEffect(() => showLiveChat(false), [isRewound]);
+  const [panel, notePanel] = useState<ChatPanel>();
   useEnding(isLive ? undefined : timeline);
   const wasLive = useRef(false); // the picture's place keeps its size when the stream ends
   if (stream) wasLive.current = true;
@@ -205,10 +211,18 @@ export default function Channel(place: Place) {
       </main>
     );
   }
+  const isLibrary = LIBRARY_TABS.includes(tab);
+  const raid = panel && <Raid room={panel.state} who={who} timeline={timeline} />;
   const stage = () => {
-    if (refused) return <LiveRefused why={refused} />;
+    if (isLibrary && !stream && !watched && !wasLive.current) return null;
+    if (refused)
+      return (
+        <StageFrame class="refused">
+          <LiveRefused why={refused} />
+        </StageFrame>
+      );
     if (watched?.stream.ready)
-      return <LiveStage stream={watched.stream} timeline={timeline} hasTheatre />;
+      return <LiveStage stream={watched.stream} timeline={timeline} about={{ who }} hasTheatre />;
     if (stream) return <StageMessage title={t.starting} isBusy />;
     if (live.failed) return <StageMessage title={t.noAnswerTrying} isBusy />;
     if (live.value === null)
@@ -229,7 +243,7 @@ export default function Channel(place: Place) {
       data-tab={tab}
     >
       <main id="main" tabIndex={-1}>
-        {stage()}
+        <OverStage.Provider value={raid}>{stage()}</OverStage.Provider>
         <Info
           name={name}
           id={id}
@@ -243,7 +257,13 @@ export default function Channel(place: Place) {
       {isRewound && !hasLiveChat && (
         <Replay key={timeline.broadcast} timeline={timeline} toLive={() => showLiveChat(true)} />
       )}
-      {!refused && <Room channel={name} owner={known?.owner ?? ''} options={{ links: true }} />}
+      {!refused && (
+        <Room
+          channel={name}
+          owner={known?.owner ?? ''}
+          options={{ links: true, panel: notePanel }}
+        />
+      )}
     </div>
   );
 }

@@ -56,7 +56,13 @@ export default function OneClip({ name, id, query }: Place) {
         <div class="side">
           <div class="stack">
             <div class="frame">
-              <Stage url={clip.playlist} live={false} channel={name} thumbnail={clip.thumbnail} />
+              <Stage
+                url={clip.playlist}
+                live={false}
+                channel={name}
+                thumbnail={clip.thumbnail}
+                about={{ title: clip.title || t.clip, page: `/${name}/clip/${id}` }}
+              />
             </div>
             <h1 dir="auto">{clip.title || t.clip}</h1>
             <div class="row wrap">

@@ -1,21 +1,19 @@
 // Leads from a video to its neighbours in a collection, and plays on at its end.
 import { signal } from '@preact/signals';
+import { useEffect, useState } from 'preact/hooks';
 import { useLoaded } from '../app/hooks';
-import { address, go, placeOf } from '../app/router';
 import { recall, remember } from '../app/store';
 import type { CollectionPlace } from '../net/api';
 import { Switch } from '../parts/field';
+import { current } from '../player/current';
+import { Onward } from '../player/onward';
 import { t } from '../text';
 import { collectionLink, videoLink } from './links';
 import { placesOf } from './requests';
 
-const playsOn = signal(recall('autoplay') !== 'false');
+const UP_NEXT_MS = 5000;
 
-// The page stays in full screen from video to video, but not on other screens.
-address.subscribe((href) => {
-  const isPageFull = document.fullscreenElement === document.documentElement;
-  if (isPageFull && placeOf(href).screen !== 'broadcast') void document.exitFullscreen();
-});
+const playsOn = signal(recall('autoplay') !== 'false');
 
 function choosePlayingOn(isOn: boolean): void {
   playsOn.value = isOn;
@@ -28,11 +26,28 @@ export function useSeries(channel: string, video: string, wanted: string | null)
   return places?.find((place) => place.collection === wanted) ?? places?.[0];
 }
 
-/** Not into a paywall, and not while the viewer uses a dialog. */
-export function playOn(channel: string, place: CollectionPlace): void {
-  if (!place.next || place.next.locked || !playsOn.peek()) return;
-  if (document.querySelector('dialog[open]')) return;
-  go(videoLink(channel, place.next.broadcast, place.collection));
+/** `begin` starts the countdown to the next video, but not into a paywall. `notice` shows it. */
+export function useUpNext(channel: string, place: CollectionPlace | undefined) {
+  const [movesAt, moveAt] = useState<number>();
+  const next = place?.next && !place.next.locked && playsOn.value ? place.next : undefined;
+  const stay = () => moveAt(undefined);
+  useEffect(() => {
+    const video = current.peek()?.video;
+    video?.addEventListener('play', stay);
+    return () => video?.removeEventListener('play', stay);
+  }, [movesAt]);
+  const notice = next && movesAt !== undefined && (
+    <Onward
+      to={videoLink(channel, next.broadcast, place?.collection)}
+      text={t.upNext(next.title)}
+      goText={t.playNow}
+      secondsLeft={() => (movesAt - performance.now()) / 1000}
+      mayMove={() => true}
+      movesUnseen
+      stay={stay}
+    />
+  );
+  return { begin: () => next && moveAt(performance.now() + UP_NEXT_MS), notice };
 }
 
 export function SeriesBar({ channel, place }: { channel: string; place: CollectionPlace }) {

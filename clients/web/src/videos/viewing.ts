@@ -23,18 +23,20 @@ export function followViewing(
   video: HTMLVideoElement,
   timeline: Timeline,
   ended: () => void,
+  signal: AbortSignal,
 ): void {
-  video.addEventListener('timeupdate', () => {
+  const on = (type: string, listener: () => void) =>
+    video.addEventListener(type, listener, { signal });
+  on('timeupdate', () => {
     if (playedSeconds(video) >= VIEW_S) countView(timeline);
   });
   const finish = () => {
-    if (!video.isConnected) return;
     countView(timeline);
     ended();
   };
-  video.addEventListener('ended', finish);
+  on('ended', finish);
   // The player pauses before an end that was cut, if the playlist keeps it.
-  video.addEventListener('pause', () => {
+  on('pause', () => {
     if (!timeline.keepsHoles) return;
     const next = timeline.playable(video.currentTime);
     if (!video.ended && next > video.currentTime && next >= timeline.duration) finish();

@@ -38,12 +38,10 @@ export class Reporter {
     window.addEventListener('pagehide', () => this.sendAll(), options);
   }
 
-  /** The first video, or the one that replaces a failed one. */
-  follow(video: HTMLVideoElement): void {
+  /** Follows one attempt to play, until `signal` ends it. */
+  follow(video: HTMLVideoElement, signal: AbortSignal): void {
     const on = (type: string, listener: () => void) =>
-      video.addEventListener(type, () => {
-        if (video === this.video) listener();
-      });
+      video.addEventListener(type, listener, { signal });
     this.video = video;
     this.isPaused = false;
     on('play', () => (this.isPaused = false));
