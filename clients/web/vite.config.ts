@@ -1,5 +1,6 @@
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vite';
+import { manualChunks } from './tools/chunks';
 import { library } from './tools/library/plugin';
 import { texts } from './tools/texts/plugin.mjs';
 
@@ -29,12 +30,19 @@ export default defineConfig({
   plugins: [emoji, texts, library(fileURLToPath(new URL('../..', import.meta.url)))],
   resolve: { alias: { 'weir-client': fileURLToPath(new URL('../js/src', import.meta.url)) } },
   build: {
-    target: 'es2020',
+    target: ['es2022', 'safari15.4'],
+    cssTarget: 'es2020',
     chunkSizeWarningLimit: 700,
     modulePreload: { polyfill: false },
-    rollupOptions: { output: { experimentalMinChunkSize: 1200, chunkFileNames } },
+    rollupOptions: { output: { experimentalMinChunkSize: 400, chunkFileNames, manualChunks } },
   },
-  esbuild: { jsx: 'automatic', jsxImportSource: 'preact' },
+  // These calls are shorter than those of the automatic runtime.
+  esbuild: {
+    jsx: 'transform',
+    jsxFactory: 'jsxElement',
+    jsxFragment: 'JsxFragment',
+    jsxInject: "import { createElement as jsxElement, Fragment as JsxFragment } from 'preact'",
+  },
   server: {
     proxy: { '/api': node, '/hls': node, '/chat': { target: node, ws: true } },
   },

@@ -14,8 +14,6 @@ import './style/screens.css';
 import './style/home.css';
 import './style/look.css';
 import './style/schedule.css';
-import './style/studio.css';
-import './style/side_bar.css';
 import './style/paywall.css';
 import './style/videos.css';
 import './style/brand.css';

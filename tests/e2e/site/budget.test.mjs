@@ -19,15 +19,24 @@ const assetsIn = (text, pattern) => [...text.matchAll(pattern)].map(([, name]) =
 const ANY_ASSET = /(?:\.|assets)\/([\w-]+\.(?:js|css))/g;
 const STATIC_IMPORT = /(?:from|import)"\.\/([\w-]+\.js)"/g;
 const LATER_IMPORT = /import\("\.\/([\w-]+\.js)"\)/g;
+const PRELOADED = /m\.f=(\[.*?\])/;
+const PRELOADS = /,(?:__vite__mapDeps\((\[[\d,]+\])\)|\[\])\)/;
 
 const inHtml = assetsIn(read('index.html'), ANY_ASSET);
 const isTexts = (file) => file.startsWith('assets/texts-');
 const isEmoji = (file) => file.startsWith('assets/data-by-emoji-');
 const isPlayer = (file) => file.startsWith('assets/stage-');
 const main = inHtml.find((file) => file.endsWith('.js') && !isTexts(file));
-const styles = readdirSync(join(DIST, 'assets'))
-  .filter((name) => name.endsWith('.css'))
-  .map((name) => `assets/${name}`);
+const mainStyles = inHtml.filter((file) => file.endsWith('.css'));
+
+/** The stylesheets that Vite requests when `importer` loads `chunk`. */
+function stylesOf(importer, chunk) {
+  const code = read(importer);
+  const files = JSON.parse(PRELOADED.exec(code)?.[1] ?? '[]');
+  const rest = code.split(`import("./${parse(chunk).base}")`)[1] ?? '';
+  const numbers = JSON.parse(PRELOADS.exec(rest)?.[1] ?? '[]');
+  return numbers.map((number) => files[number]).filter((file) => file.endsWith('.css'));
+}
 
 /** The router's entry names it, unless the main script contains the screen. */
 function chunkOf(screen) {
@@ -37,7 +46,7 @@ function chunkOf(screen) {
 
 /** The common texts and the screen's own, in the language in which they are largest. */
 function textsOf(screen) {
-  const isOwn = (file) => new RegExp(`^assets/texts-[a-z]+-${screen}-`).test(file);
+  const isOwn = (file) => new RegExp(`^assets/texts-[a-z]+-${screen}-[\\w-]{8}\\.js$`).test(file);
   const withOwn = (file) => [file, ...assetsIn(read(file), LATER_IMPORT).filter(isOwn)];
   return inHtml
     .filter(isTexts)
@@ -59,21 +68,33 @@ function withImports(first) {
   return [...files];
 }
 
-/** Vite joins small chunks, so other screens hold the code that loads Markdown without using it. */
-function laterPartsOf(screen, files) {
-  const parts = files
-    .filter((file) => file !== main && !isTexts(file))
-    .flatMap((file) => assetsIn(read(file), LATER_IMPORT));
-  return parts.filter((part) => screen === 'page' || !part.startsWith('assets/markdown-'));
+/** The later parts that these files can load, each with its texts and stylesheets. */
+function partsOf(files) {
+  const partsIn = (file) =>
+    assetsIn(read(file), LATER_IMPORT).map((part) => [
+      part,
+      ...textsOfPart(part),
+      ...stylesOf(file, part),
+    ]);
+  return files
+    .filter((file) => file.endsWith('.js') && file !== main && !isTexts(file))
+    .flatMap(partsIn);
+}
+
+/** These files alone, and with each part that the new ones load, and so on for its parts. */
+function statesFrom(loaded, added) {
+  const files = withImports([...loaded, ...added]);
+  const parts = partsOf(files.filter((file) => !loaded.includes(file)));
+  const always = [...files, ...parts.flat().filter(isEmoji)];
+  const others = parts.filter(([part]) => !always.includes(part));
+  return [always, ...others.flatMap((part) => statesFrom(always, part))];
 }
 
 /** The files of the screen alone, and with each tab or dialog. A chat's emoji come on top. */
 function statesOf(screen) {
-  const first = ['index.html', 'early.js', ...textsOf(screen), main, ...styles, chunkOf(screen)];
-  const parts = laterPartsOf(screen, withImports(first));
-  const always = [...first, ...parts.filter(isEmoji)];
-  const withPart = (part) => withImports([...always, part, ...textsOfPart(part)]);
-  return [withImports(always), ...parts.map(withPart)];
+  const chunk = chunkOf(screen);
+  const page = ['index.html', 'early.js', main, ...mainStyles];
+  return statesFrom(page, [...textsOf(screen), chunk, ...stylesOf(main, chunk)]);
 }
 
 for (const { name } of readdirSync(join(top, 'clients/web/src/screens')).map(parse)) {

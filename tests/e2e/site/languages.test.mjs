@@ -44,9 +44,13 @@ function visit(t, path, locale) {
 function stateOf(page) {
   return page.evaluate(() => ({
     language: document.documentElement.lang,
-    loaded: performance
-      .getEntriesByType('resource')
-      .flatMap(({ name }) => /\/texts-([a-z]+)-/.exec(name)?.[1] ?? []),
+    loaded: [
+      ...new Set(
+        performance
+          .getEntriesByType('resource')
+          .flatMap(({ name }) => /\/texts-([a-z]+)-/.exec(name)?.[1] ?? []),
+      ),
+    ],
     fits: document.documentElement.scrollWidth <= innerWidth,
   }));
 }

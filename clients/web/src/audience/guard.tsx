@@ -9,6 +9,7 @@ import { sleep } from '../net/nodes';
 import { followShown } from '../net/site_server';
 import { holdTicket, liveRefusal, refusal, siteRefusal, ticketOf, tickets } from '../net/tickets';
 import type { Refusal, Subject } from '../net/tickets';
+import { withTexts } from '../text';
 import { OF_PLAYER, pastOf } from './past';
 
 const CHECK_MS = 3000;
@@ -18,7 +19,8 @@ const OF_LIVE = new Set([...OF_PLAYER, 'dock', 'moderate']);
 const OF_CHANNEL = new Set(['channel', 'broadcast', 'clip', 'event', ...OF_LIVE]);
 const OF_SITE = new Set(['home', 'category', 'search', 'channels']);
 
-const useRefusedScreens = () => useLoaded(() => import('./refused'), 'refused').value;
+const useRefusedScreens = () =>
+  useLoaded(() => withTexts('refused', import('./refused')), 'refused').value;
 
 function Refused({ why, isBare }: { why: Refusal; isBare: boolean }) {
   const loaded = useRefusedScreens();

@@ -1,19 +1,23 @@
-// The windows that open from the chat.
-import { span } from '../app/format';
-import { useLoaded } from '../app/hooks';
+// The windows that open from the chat. Each is loaded when it is opened.
 import { Dialog } from '../parts/dialog';
-import { Field, TextField } from '../parts/field';
-import { CustomForm, type Values } from '../parts/form';
-import { t } from '../text';
-import { Bans } from './bans';
-import { Card } from './card';
-import { askRoom, useAct, type InRoom } from './hooks';
+import { later } from '../parts/later';
+import { t, withTexts } from '../text';
+import type { InRoom } from './hooks';
 import { Picker } from './picker';
-import { Rules } from './rules';
-import { Help } from './slash/help';
-import { nameOf, oneLine } from './text';
 
-const CONTEST_S = [60, 120, 300, 600, 1800];
+const Loading = () => <p class="muted">{t.loading}</p>;
+const Bans = later(async () => (await import('./bans')).Bans, Loading);
+const Card = later(async () => (await withTexts('card', import('./card'))).Card, Loading);
+const Help = later(async () => (await import('./slash/help')).Help, Loading);
+const Many = later(
+  async () => (await withTexts('select', import('../desk/select'))).SelectMany,
+  Loading,
+);
+const Preferences = later(async () => (await import('./dialogs/preferences')).Preferences, Loading);
+const Tools = later(
+  async () => (await withTexts('tools', import('./dialogs/tools'))).Tools,
+  Loading,
+);
 
 interface Props extends InRoom {
   insert(text: string): void;
@@ -22,140 +26,6 @@ interface Props extends InRoom {
   report(user: string, offset: number): void;
   /** The screen shows cards itself. */
   hasCards: boolean;
-}
-
-function Preferences({ room, close }: InRoom & { close(): void }) {
-  const { act, problem } = useAct(room);
-  const you = room.you.value;
-  const change = (command: object) => void act(command).then(() => room.load());
-  return (
-    <>
-      <Rules room={room} />
-      <p>{t.pointsText}</p>
-      <label class="field">
-        {t.nameColor}
-        <input
-          type="color"
-          value={you?.color || '#0f766e'}
-          onChange={(e) => change({ type: 'color', color: e.currentTarget.value })}
-        />
-      </label>
-      <ul class="list">
-        {you?.muted.map((user) => (
-          <li key={user}>
-            <bdi class="grow">{user}</bdi>
-            <button
-              type="button"
-              class="btn"
-              aria-label={`${t.unmute}: ${user}`}
-              onClick={() => change({ type: 'mute', user, on: false })}
-            >
-              {t.unmute}
-            </button>
-          </li>
-        ))}
-      </ul>
-      <button
-        type="button"
-        class="btn danger"
-        onClick={() => {
-          if (confirm(t.purgeOwnSure))
-            void act({ type: 'purge', user: you?.user }).then((ok) => ok && close());
-        }}
-      >
-        {t.purgeOwn}
-      </button>
-      {problem}
-    </>
-  );
-}
-
-function Tools({ room, announce, close }: Props & { close(): void }) {
-  const { act, problem } = useAct(room);
-  const run = (command: object) => act(command).then((ok) => ok && close());
-  const start = ({ type, title = '', options = '', seconds }: Values) =>
-    askRoom(
-      room,
-      {
-        type,
-        title: oneLine(title),
-        options: options.split('\n').map(oneLine).filter(Boolean),
-        seconds: Number(seconds),
-      },
-      'options',
-    );
-  const raid = ({ channel }: Values) =>
-    askRoom(room, { type: 'raid', channel: nameOf(channel) }, 'channel');
-  return (
-    <>
-      {problem}
-      <CustomForm button={false} send={start} done={close}>
-        <Field label={t.question} name="title" required maxLength={100} dir="auto" />
-        <TextField label={t.answers} name="options" rows={3} required />
-        <div class="row wrap">
-          <select class="round" name="seconds" aria-label={t.duration}>
-            {CONTEST_S.map((s) => (
-              <option key={s} value={s}>
-                {span(s)}
-              </option>
-            ))}
-          </select>
-          <button class="btn main" name="type" value="poll">
-            {t.startPoll}
-          </button>
-          <button class="btn" name="type" value="prediction">
-            {t.startPrediction}
-          </button>
-        </div>
-      </CustomForm>
-      <CustomForm
-        class="inline"
-        button={false}
-        send={({ text = '' }) => ({ ok: true, value: announce(oneLine(text)) })}
-        done={close}
-      >
-        <Field label={t.announcement} name="text" required maxLength={500} dir="auto" />
-        <button class="btn">{t.announce}</button>
-      </CustomForm>
-      {room.you.value?.role === 'owner' && (
-        <CustomForm class="inline" button={false} send={raid} done={close}>
-          <Field label={t.raidWhom} name="channel" required autocapitalize="none" />
-          <button class="btn">{t.raid}</button>
-        </CustomForm>
-      )}
-      <div class="row wrap">
-        <a class="btn" href={`/-/moderate/${room.name}`} onClick={close}>
-          {t.moderate}
-        </a>
-        <button
-          type="button"
-          class="btn"
-          onClick={() => {
-            room.dialog.value = 'many';
-          }}
-        >
-          {t.selectMany}
-        </button>
-        <button
-          type="button"
-          class="btn"
-          onClick={() => {
-            room.dialog.value = 'commands';
-          }}
-        >
-          {t.slashCommands}
-        </button>
-        <button type="button" class="btn danger" onClick={() => void run({ type: 'clear' })}>
-          {t.clearChat}
-        </button>
-      </div>
-    </>
-  );
-}
-
-function Many({ room }: InRoom) {
-  const loaded = useLoaded(() => import('../desk/select'), '').value;
-  return loaded ? <loaded.SelectMany room={room} /> : <p class="muted">{t.loading}</p>;
 }
 
 export function Dialogs(props: Props) {

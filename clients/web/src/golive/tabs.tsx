@@ -4,16 +4,12 @@ import { isOff } from '../app/features';
 import type { Me } from '../net/api';
 import { later } from '../parts/later';
 import type { Section } from '../parts/side_bar';
-import { loadTextsOf, t } from '../text';
+import { t, withTexts } from '../text';
 import { WebhooksTab } from '../webhooks/tab';
 
-/** Gives a large page texts of its own (tools/texts/screens.mjs). `name` is that of its file. */
-async function withTexts<Code>(name: string, loading: Promise<Code>): Promise<Code> {
-  const [code] = await Promise.all([loading, loadTextsOf(name)]);
-  return code;
-}
-
-const Addresses = later(async () => (await import('../audience/addresses')).Addresses);
+const Addresses = later(
+  async () => (await withTexts('addresses', import('../audience/addresses'))).Addresses,
+);
 const AlertsPage = later(async () => (await import('./alerts')).AlertsPage);
 const Audience = later(
   async () => (await withTexts('settings', import('../audience/settings'))).AudienceSettings,
@@ -21,23 +17,27 @@ const Audience = later(
 const ChatSettings = later(async () => (await import('./fields')).ChatSettings);
 const Earnings = later(async () => (await withTexts('earnings', import('./earnings'))).Earnings);
 const EmbedSettings = later(async () => (await import('./fields')).EmbedSettings);
-const Emotes = later(async () => (await import('./emotes')).Emotes);
+const Emotes = later(async () => (await withTexts('emotes', import('./emotes'))).Emotes);
 const Look = later(async () => (await withTexts('look', import('./look'))).Look);
-const Moderators = later(async () => (await import('./moderators')).Moderators);
+const Moderators = later(
+  async () => (await withTexts('moderators', import('./moderators'))).Moderators,
+);
 const Money = later(async () => (await withTexts('money', import('./money'))).Money);
 const PayoutDetails = later(
   async () => (await withTexts('money', import('./money'))).PayoutDetails,
 );
-const Restream = later(async () => (await import('./restream')).Restream);
+const Restream = later(async () => (await withTexts('restream', import('./restream'))).Restream);
 const Schedule = later(
   async () => (await withTexts('editor', import('../schedule/editor'))).ScheduleEditor,
 );
 const Settings = later(async () => (await withTexts('settings', import('./settings'))).Settings);
-const Source = later(async () => (await import('./source')).Source);
+const Source = later(async () => (await withTexts('source', import('./source'))).Source);
 const Statistics = later(
   async () => (await withTexts('statistics', import('./statistics/statistics'))).Statistics,
 );
-const Supporters = later(async () => (await import('./supporters')).Supporters);
+const Supporters = later(
+  async () => (await withTexts('supporters', import('./supporters'))).Supporters,
+);
 const OwnVideos = later(
   async () => (await withTexts('own_videos', import('../videos/manage/own_videos'))).OwnVideos,
 );

@@ -6,6 +6,7 @@ import { useTitle } from '../app/hooks';
 import { FormGroup } from './form_group';
 import { Icon } from './icon';
 import type { IconName } from './icons';
+import '../style/side_bar.css';
 
 export interface Page {
   /** The last part of its URL. */

@@ -1,7 +1,7 @@
 // The buttons that open the dialog for subscriptions, gifts and tips.
 import { useState } from 'preact/hooks';
 import { me } from '../app/session';
-import { t } from '../text';
+import { t, withTexts } from '../text';
 import type { What } from '../tiers/checkout';
 import { signUpToBuy, useResumed } from '../tiers/newcomer';
 import { isSelling } from '../tiers/offer';
@@ -10,7 +10,7 @@ import { Icon } from './icon';
 import { later } from './later';
 
 const Purchase = later(
-  async () => (await import('../tiers/dialog')).Purchase,
+  async () => (await withTexts('dialog', import('../tiers/dialog'))).Purchase,
   () => null,
 );
 

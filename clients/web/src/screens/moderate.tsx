@@ -16,6 +16,7 @@ import { Field } from '../parts/field';
 import { CustomForm } from '../parts/form';
 import { Room } from '../parts/room';
 import { t } from '../text';
+import '../style/desk.css';
 
 function Person({ panel }: { panel: ChatPanel }) {
   const room = panel.state;

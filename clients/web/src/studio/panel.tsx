@@ -10,6 +10,7 @@ import { Controls, Preview } from './controls';
 import type { Problem } from './problem';
 import { phase, studioChannel } from './state';
 import { capture, checkBrowser, choose, enter, isAsking, problem, sender, textOf } from './studio';
+import '../style/studio.css';
 
 const ICONS: Record<Source, IconName> = {
   camera: 'cam',

@@ -23,6 +23,12 @@ export async function loadTextsOf(screen: string): Promise<void> {
   Object.assign(t, chunk?.default(grammarOf(document.documentElement.lang)));
 }
 
+/** Gives a later part texts of its own (tools/texts/screens.mjs). `name` is that of its file. */
+export async function withTexts<Code>(name: string, loading: Promise<Code>): Promise<Code> {
+  const [code] = await Promise.all([loading, loadTextsOf(name)]);
+  return code;
+}
+
 /** Nodes write English. Their own words are more exact than the page's general ones. */
 export function readsEnglish(): boolean {
   return document.documentElement.lang === 'en';

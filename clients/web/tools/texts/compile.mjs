@@ -47,13 +47,15 @@ function treeCode(tree) {
 }
 
 /** A module whose default export makes the texts from the `Grammar` of src/text/grammar.ts. */
-export function compileLanguage(language, folder = TEXTS, includes = () => true) {
-  const sources = readMessages(SOURCE_LANGUAGE, folder);
-  const translated = readMessages(language, folder);
+export function compileLanguage(language, folder = TEXTS, options = {}) {
+  const { includes = () => true, renamed, read = readMessages } = options;
+  const sources = read(SOURCE_LANGUAGE, folder);
+  const translated = read(language, folder);
   const { faults } = compare(sources, translated);
   if (faults.length > 0) throw new Error(faults.join('\n'));
   const tree = treeOf([...sources.keys()].filter(includes), (key) => {
     return messageCode(sources.get(key), translated.get(key) ?? sources.get(key));
   });
-  return `export default ({number,plural,select})=>(${treeCode(tree)});`;
+  const named = new Map([...tree].map(([name, branch]) => [renamed?.get(name) ?? name, branch]));
+  return `export default ({number,plural,select})=>(${treeCode(named)});`;
 }

@@ -1,21 +1,31 @@
 // Gives Vite the module "virtual:texts", and chunks for each language.
-import { TEXTS, languageNames } from './catalog.mjs';
+import { TEXTS, languageNames, readMessages } from './catalog.mjs';
 import { compileLanguage } from './compile.mjs';
 import { screensOfTexts } from './screens.mjs';
+import { shortNames, withShortNames } from './short_names.mjs';
 
 export const INDEX = 'virtual:texts';
 const CHUNK = `${INDEX}/texts-`;
 
 /** Empty outside a build: a language then has all its texts in one module. */
 let screensOf = new Map();
+/** The options of `compileLanguage` in a build. */
+let building = {};
+
+function startBuild() {
+  const languages = new Map(Object.keys(languageNames()).map((code) => [code, readMessages(code)]));
+  screensOf = screensOfTexts();
+  building = { renamed: shortNames(), read: (code) => languages.get(code) };
+}
 
 /** `name` is LANGUAGE for the common texts, or LANGUAGE-SCREEN. */
 function chunkCode(name) {
   const [, language, screen] = /^(\w+)(?:-(.+))?$/.exec(name);
-  const code = compileLanguage(language, TEXTS, (key) => {
+  const includes = (key) => {
     const screens = screensOf.get(key.split('.')[0]);
     return screens ? screens.includes(screen) : screen === undefined;
-  });
+  };
+  const code = compileLanguage(language, TEXTS, { ...building, includes });
   if (screen) return code;
   const screens = [...new Set([...screensOf.values()].flat())];
   const loaders = screens.map((s) => `"${s}": () => import("${CHUNK}${language}-${s}")`);
@@ -51,16 +61,14 @@ function reloadOnChange({ watcher, moduleGraph, ws }) {
   });
 }
 
-/** Rollup would join a small chunk of texts with code, which all languages would then load. */
-function manualChunks(id) {
-  return id.startsWith(`\0${CHUNK}`) ? /texts-\w+-.+$/.exec(id)?.[0] : undefined;
-}
-
 export const texts = {
   name: 'texts',
-  config: () => ({ build: { rollupOptions: { output: { manualChunks } } } }),
   configResolved({ command }) {
-    if (command === 'build') screensOf = screensOfTexts();
+    if (command === 'build') startBuild();
+  },
+  transform(code, id) {
+    if (!building.renamed || !/\.tsx?$/.test(id) || !/\bt\s*[.[]/.test(code)) return undefined;
+    return withShortNames(code, this.parse(code), building.renamed);
   },
   resolveId: (id) => (id.startsWith(INDEX) ? `\0${id}` : undefined),
   load: (id) => (id.startsWith(`\0${INDEX}`) ? moduleCode(id.slice(1)) : undefined),

@@ -1,47 +1,65 @@
-// Finds the texts that are not needed for watching. They are loaded with their screens.
+// Finds the texts that the main script does not need. They are loaded with their screens.
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { dirname, join, parse } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const SOURCES = fileURLToPath(new URL('../../src', import.meta.url));
 const IMPORT = /(?:from |import ?\(?)'(\.[^']*)'/g;
+const TYPE_IMPORT = /^import type [^;]*;/gm;
 const TEXT = /\bt\s*\.(\w+)/g;
-/** For the screens on which people watch, the texts are not worth another request. */
-const WITH_OWN_TEXTS = /^(account|admin|api|go-live|join|login|moderate|reset|setup|signup)$/;
-const STUDIO = join(SOURCES, 'golive/tabs.tsx');
-const WITH_TEXTS = /withTexts\('\w+', import\('([^']+)'\)\)/g;
-/** The studio's pages that load their own texts, as screens do: by the name of their file. */
-const TABS = [...readFileSync(STUDIO, 'utf8').matchAll(WITH_TEXTS)].map(([, path]) =>
-  join('golive', `${path}.tsx`),
-);
-const isTab = (file) => TABS.some((tab) => join(SOURCES, tab) === file);
+/** A part of a screen that loads its own texts, as a screen does. */
+const PART = /withTexts\(\s*'(\w+)',\s*import\('([^']+)'\),?\s*\)/g;
 
-/** The names behind `t.` in a file, and in all that it imports now or later, except for TABS. */
-function namesUsedBy(entry) {
-  const files = new Set([entry]);
-  const names = new Set();
-  for (const file of files) {
-    const code = readFileSync(file, 'utf8');
-    for (const [, name] of code.matchAll(TEXT)) names.add(name);
-    for (const [, path] of code.matchAll(IMPORT)) {
-      const paths = ['.ts', '.tsx', '/index.ts'].map((end) => join(dirname(file), path + end));
-      const next = paths.find(existsSync);
-      if (next && !(file === STUDIO && isTab(next))) files.add(next);
-    }
-  }
-  return names;
+function fileAt(importer, path) {
+  const paths = ['.ts', '.tsx', '/index.ts'].map((end) => join(dirname(importer), path + end));
+  return paths.find(existsSync);
 }
 
-/** The screens of each such text or group of texts, by its name. */
-export function screensOfTexts() {
-  const entries = readdirSync(join(SOURCES, 'screens')).map((file) => join('screens', file));
-  const users = new Map();
-  for (const entry of ['main.tsx', ...entries, ...TABS]) {
-    for (const name of namesUsedBy(join(SOURCES, entry))) {
-      users.set(name, [...(users.get(name) ?? []), parse(entry).name]);
+/** The names behind `t.` in a file and in all that it imports now or later, up to its parts. */
+function readFrom(entry) {
+  const files = new Set([entry]);
+  const names = new Set();
+  const parts = [];
+  for (const file of files) {
+    const code = readFileSync(file, 'utf8').replace(TYPE_IMPORT, '');
+    for (const [, name] of code.matchAll(TEXT)) names.add(name);
+    for (const [, name, path] of code.matchAll(PART)) parts.push([fileAt(file, path), name]);
+    for (const [, path] of code.replace(PART, '').matchAll(IMPORT)) {
+      const next = fileAt(file, path);
+      if (next) files.add(next);
     }
   }
-  const hasOwnTexts = (screen) =>
-    WITH_OWN_TEXTS.test(screen) || TABS.some((tab) => parse(tab).name === screen);
-  return new Map([...users].filter(([, screens]) => screens.every(hasOwnTexts)));
+  return { names, parts };
+}
+
+/** What each screen and each part uses, by its file. `hosts` are those that load a part. */
+function readEntries(main) {
+  const folder = join(SOURCES, 'screens');
+  const screens = readdirSync(folder).map((file) => [join(folder, file), { hosts: [main] }]);
+  const entries = new Map(screens);
+  const addParts = (host) => {
+    for (const [file, name] of host.parts) {
+      if (name !== parse(file).name) throw new Error(`withTexts('${name}') does not name ${file}`);
+      if (!entries.has(file)) entries.set(file, { hosts: [] });
+      entries.get(file).hosts.push(host);
+    }
+  };
+  addParts(main);
+  for (const [file, entry] of entries) addParts(Object.assign(entry, readFrom(file)));
+  return entries;
+}
+
+/** The screens and parts that load each such text or group of texts, by its name. */
+export function screensOfTexts() {
+  const main = readFrom(join(SOURCES, 'main.tsx'));
+  const users = new Map();
+  const isLoadedBefore = ({ hosts }, name) =>
+    hosts?.every((host) => host.names.has(name) || isLoadedBefore(host, name));
+  for (const [file, entry] of readEntries(main)) {
+    for (const name of entry.names) {
+      if (isLoadedBefore(entry, name)) continue;
+      users.set(name, [...(users.get(name) ?? []), parse(file).name]);
+    }
+  }
+  return users;
 }

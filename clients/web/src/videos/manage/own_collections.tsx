@@ -13,6 +13,7 @@ import { collectionsPath } from '../requests';
 import { CollectionEditor } from './collection_editor';
 import { CollectionFields, useOwnCollections } from './collection_fields';
 import { OrderedList } from './ordered_list';
+import '../../style/own_videos.css';
 
 interface Move {
   collection: string;

@@ -10,6 +10,7 @@ import { videosPath, type Filter } from '../requests';
 import type { Named } from './bulk';
 import { Deletion } from './bulk_bar';
 import { VideoTable } from './table';
+import '../../style/own_videos.css';
 
 const LIST_MS = 5000;
 const PAGE = 50;
