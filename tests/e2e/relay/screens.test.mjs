@@ -15,7 +15,7 @@ const STEPS_S = [...Array(5).fill(3), ...Array(7).fill(32)];
 const PICTURE = /\/(picture\b|emotes\/|artwork\/|thumb\.jpg)/;
 const FACE = 'img[src*="/users/river/picture"]';
 const CALM = 'img[src$="/calm.svg"]';
-let cluster, node, relay, river, lake, broadcast, clip, stream, browser;
+let cluster, node, relay, river, lake, broadcast, clip, streams, browser;
 
 before(async () => {
   const configOf = (name) => (name === 'n1' ? 'node.home = no' : '');
@@ -27,7 +27,11 @@ before(async () => {
   river = await studio(cluster, 'river');
   lake = await studio(cluster, 'lake');
   await lake.must('POST', '', { category: 'Boats' });
-  stream = publish(`${node.rtmp}/${lake.key}`, undefined, 'testsrc2=size=160x90:rate=15');
+  const bay = await studio(cluster, 'bay');
+  await bay.must('POST', '', { category: 'Birds' }); // the home page omits a single category
+  streams = [lake, bay].map(({ key }) =>
+    publish(`${node.rtmp}/${key}`, undefined, 'testsrc2=size=160x90:rate=15'),
+  );
   for (const path of ['/emotes/wave', '/artwork/banner', '/artwork/offline']) {
     await river.must('PUT', path, picture(1));
   }
@@ -46,7 +50,7 @@ before(async () => {
 });
 after(async () => {
   await browser?.close();
-  await stream?.stop();
+  for (const stream of streams ?? []) await stream.stop();
   await cluster?.stop();
 });
 

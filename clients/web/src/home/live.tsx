@@ -34,8 +34,14 @@ export function NobodyLive({ hint }: { hint: string }) {
   );
 }
 
+interface StreamListProps {
+  list: Paged<Live>;
+  empty: ComponentChildren;
+  Layout?: typeof StreamCards;
+}
+
 /** It refreshes by itself, so a failure needs no button while there is something to show. */
-export function StreamList({ list, empty }: { list: Paged<Live>; empty: ComponentChildren }) {
+export function StreamList({ list, empty, Layout = StreamCards }: StreamListProps) {
   if (list.problem && !list.items) return <NoAnswer again={list.again} />;
   return (
     <div class="stack">
@@ -46,7 +52,7 @@ export function StreamList({ list, empty }: { list: Paged<Live>; empty: Componen
         </p>
       )}
       <List list={{ ...list, problem: undefined }} empty={empty} loading={<CardsLoading />}>
-        {(streams) => <StreamCards streams={streams} />}
+        {(streams) => <Layout streams={streams} />}
       </List>
     </div>
   );
@@ -86,13 +92,13 @@ function withStreams(counted: Category[], streams: Live[]): Category[] {
   return [...all.values()];
 }
 
-/** Those of `streams` stand in until the node has answered. */
+/** Those of `streams` stand in until the node has answered. A single one offers no choice. */
 export function Categories({ streams }: { streams: Live[] }) {
   const [showsAll, showAll] = useKept('categories', false);
   const listed = useLoaded(categories, 'categories', REFRESH_MS * 4).value;
   const all = listed ? withStreams(listed, unlistedStreams()) : withStreams([], streams);
   const steady = useSteady(all, (c) => c.name, '') ?? [];
-  if (steady.length === 0) return null;
+  if (steady.length < 2) return null;
   return (
     <section>
       <div class="head">

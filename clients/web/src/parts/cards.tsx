@@ -53,8 +53,11 @@ export function Picture({
 
 export function StreamCard({
   stream: s,
+  children,
 }: {
   stream: Partial<Stream> & News & { thumbnail: string | null };
+  /** Below the text. */
+  children?: ComponentChildren;
 }) {
   const name = channelLabel(s.channel, s);
   const about = [
@@ -88,6 +91,7 @@ export function StreamCard({
               </>
             ))}
           </p>
+          {children}
         </div>
       </div>
     </article>

@@ -9,12 +9,13 @@ import { takeFirst } from '../app/state';
 import { useKept } from '../app/visit';
 import { Welcome } from '../brand/parts';
 import type { Content } from '../home/content';
+import { FEATURED, LeadingStreams } from '../home/leading';
 import { Categories, NobodyLive, OrderChips, StreamCards, StreamList } from '../home/live';
 import { viewer } from '../home/positions';
 import { RecentClips, Shelves } from '../home/shelves';
 import { useContent } from '../home/use_content';
 import { asLive, useStreams, type Live, type Order } from '../home/use_streams';
-import { CardsLoading, StreamCard } from '../parts/cards';
+import { CardsLoading } from '../parts/cards';
 import { Icon } from '../parts/icon';
 import { NoOperator } from '../parts/no_operator';
 import { Shelf } from '../parts/shelf';
@@ -22,7 +23,8 @@ import { t } from '../text';
 import { isUnanswered, sharePlaces } from '../ties/order';
 
 const PAGE = 24;
-const FEATURED = 4;
+/** More streams than these fill the screen as equal cards. */
+const FEW = 8;
 
 /** All streams of the user's channels. Others fill the first row, before unanswered ties. */
 function streamsForUser(live: Live[], content: Content | undefined): Live[] {
@@ -40,20 +42,9 @@ function streamsForUser(live: Live[], content: Content | undefined): Live[] {
 }
 
 function LiveForYou({ streams }: { streams: Live[] }) {
-  const featured = streams.length >= FEATURED ? streams.slice(0, FEATURED) : [];
-  const [first, ...next] = featured.map((s) => <StreamCard key={s.channel} stream={s} />);
-  const rest = streams.slice(featured.length);
   return (
     <Shelf title={t.homeLive} tools={<a href="/-/account/notifications">{t.tellMe}</a>}>
-      <div class="stack">
-        {first && (
-          <div class="hero">
-            {first}
-            <div class="up-next">{next}</div>
-          </div>
-        )}
-        {rest.length > 0 && <StreamCards streams={rest} />}
-      </div>
+      <LeadingStreams streams={streams} />
     </Shelf>
   );
 }
@@ -66,13 +57,15 @@ function useSiteStreams() {
   return { list, order, chooseOrder, language, chooseLanguage };
 }
 
-function AllLive(props: ReturnType<typeof useSiteStreams>) {
-  const { list, order, chooseOrder, language, chooseLanguage } = props;
+function AllLive(props: ReturnType<typeof useSiteStreams> & { isFirst?: boolean }) {
+  const { list, order, chooseOrder, language, chooseLanguage, isFirst } = props;
   const [languages] = useState(new Set([language])); // a filter must not remove its alternatives
   const live = list.items ?? [];
   for (const stream of live) languages.add(stream.language ?? '');
   languages.delete('');
-  const streams = <StreamList list={list} empty={<NobodyLive hint={t.nobodyLiveText} />} />;
+  const Layout = isFirst && live.length <= FEW ? LeadingStreams : StreamCards;
+  const empty = <NobodyLive hint={t.nobodyLiveText} />;
+  const streams = <StreamList list={list} empty={empty} Layout={Layout} />;
   if (live.length === 0 && language === '') return streams;
   const tools = (
     <>
@@ -99,7 +92,7 @@ function AllLive(props: ReturnType<typeof useSiteStreams>) {
       <Shelf title={t.everyoneLive} tools={tools}>
         {streams}
       </Shelf>
-      <Categories streams={live} />
+      {(live.length > 1 || language !== '') && <Categories streams={live} />}
     </>
   );
 }
@@ -120,7 +113,7 @@ function Sections({ user }: { user: string }) {
   const endsWithLive = forUser.length > 0 && (hasMoreLive || site.language !== '');
   return (
     <Fragment key="loaded">
-      {forUser.length > 0 ? <LiveForYou streams={forUser} /> : <AllLive {...site} />}
+      {forUser.length > 0 ? <LiveForYou streams={forUser} /> : <AllLive {...site} isFirst />}
       {content?.isIncomplete && !site.list.problem && (
         <p class="note warn wrap">
           <Icon name="warn" />
