@@ -20,7 +20,7 @@ import { Tab } from './tab.mjs';
 const PICTURE = 'testsrc2=size=320x180:rate=15';
 const RECORDING_S = 24;
 const LIVE_BUTTON = '.player .live-button';
-const PLAY_BUTTON = '.player .ctl .row button';
+const PLAY_BUTTON = '.player .play-button';
 let cluster, node, owner, encoders, driver, tab;
 
 async function startSite() {
@@ -52,7 +52,7 @@ async function watchLive(mode) {
 async function changeQuality(mode) {
   await watchLive(mode);
   for (const height of [90, 180]) {
-    await tab.press('.player [aria-label="Quality"]');
+    await tab.press('.player .settings-button');
     await tab.press('[role=menuitemradio]', `${height}p`);
     await tab.plays({ height });
     assert.equal(await tab.mode(), mode);

@@ -165,10 +165,10 @@ test('a broadcast from its category to its deletion', async (t) => {
   const overflowing = (all) => all.filter((b) => b.scrollWidth > b.clientWidth + 1).length;
   assert.equal(await page.locator('.acts .btn').evaluateAll(overflowing), 0);
   await page.getByRole('tab', { name: 'Chat' }).tap();
-  await page.setViewportSize({ width: 844, height: 390 });
+  await page.setViewportSize({ width: 844, height: 340 });
   await until('the message box is on the screen', async () => {
     const box = await page.getByLabel('Message', { exact: true }).boundingBox();
-    return box.y + box.height <= 390;
+    return box.y + box.height <= 340;
   });
   await page.getByRole('button', { name: 'Quality' }).press('Enter');
   await page.getByRole('menuitemradio', { name: '90p', exact: true }).press('Enter');

@@ -86,7 +86,7 @@ test('mouse and keyboard', async (t) => {
   );
   await t.test('a slow press on a button counts', async () => {
     const { muted } = await media(page);
-    const { x, y } = await page.getByLabel('Mute (m)').boundingBox();
+    const { x, y } = await page.locator('.mute-button').boundingBox();
     await page.mouse.move(x + 9, y - 99); // the controls show while the mouse moves
     await page.mouse.move(x + 9, y + 9);
     await page.mouse.down();
@@ -125,7 +125,7 @@ test('mouse and keyboard', async (t) => {
     };
     await focusOn(page.getByLabel('Slow mode'));
     await press('m', 'k', 'f');
-    await page.getByLabel('Quality').focus();
+    await page.getByLabel('Quality and more').focus();
     await press('Enter');
     await page.getByRole('menu').waitFor();
     await press('m', 'k', 'f', 'ArrowDown', 'Escape');
@@ -133,7 +133,7 @@ test('mouse and keyboard', async (t) => {
     await page.getByLabel('Message', { exact: true }).fill('');
     await press('m', 'k', ' ', 'f');
     assert.deepEqual(await media(page), { muted, pauses, paused: false, full: false });
-    await page.getByLabel('Quality').focus();
+    await page.getByLabel('Quality and more').focus();
     await press('m');
     await until('muted or not', async () => (await media(page)).muted === !muted);
   });
@@ -154,11 +154,11 @@ test('touch: a tap shows the controls, an on-screen keyboard leaves the newest m
   await countPauses(page);
   await page.locator('.player.idle').waitFor();
   const { muted } = await media(page);
-  const button = await page.getByLabel('Mute (m)').boundingBox();
+  const button = await page.locator('.mute-button').boundingBox();
   await page.touchscreen.tap(button.x + 5, button.y + 5); // at the position of a hidden button
   await page.locator('.player:not(.idle)').waitFor();
   assert.deepEqual(await media(page), { muted, pauses: 0, paused: false, full: false });
-  await page.locator('video').tap();
+  await page.locator('video').tap({ position: { x: 195, y: 40 } }); // above the play button
   await page.locator('.player.idle').waitFor();
   await enterToken(page, channel.owner.token);
   await page.getByLabel('Message', { exact: true }).tap();

@@ -4,6 +4,7 @@ import { after, before, test } from 'node:test';
 import { inspect, launch, openAs, pressControl, pressOn } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { SMALL, stream, studio } from '../lib/recording.mjs';
+import { assertControlsFit } from '../screens/phone.mjs';
 
 const PHONE = { viewport: { width: 390, height: 844 } };
 
@@ -71,7 +72,7 @@ function disconnect(page) {
 }
 
 test('the speed outlasts a seek, and arrows on the player change the volume', async (t) => {
-  const page = await openAs(t, browser, cluster.nodes[1], undefined, path, PHONE);
+  const page = await openAs(t, browser, cluster.nodes[1], undefined, path);
   await isReady(page);
   await pressControl(page, 'Speed: 1×');
   await page.getByRole('menuitemradio', { name: '0.5×' }).press('Enter');
@@ -89,8 +90,7 @@ test('the speed outlasts a seek, and arrows on the player change the volume', as
 
 test('casting gives the element the playlist, and the place survives it', async (t) => {
   const page = await openWithDevices(t, `${path}?t=20`);
-  const fits = () => page.locator('.ctl .row').evaluate((r) => r.scrollWidth <= r.clientWidth);
-  assert.ok(await fits());
+  await assertControlsFit(page);
   await inspect(page, 'player');
   await page.evaluate(() => (window.refusal = 'NotFoundError'));
   await pressControl(page, 'Cast to a TV');
@@ -119,7 +119,7 @@ test('a clip is previewed, and then plays at the chosen speed', async (t) => {
   await page.getByRole('dialog').getByRole('link').click();
   await page.getByRole('heading', { name: 'Look' }).waitFor();
   await isReady(page);
-  await pressControl(page, 'Speed: 1×');
+  await pressControl(page, 'Quality');
   await page.getByRole('menuitemradio', { name: '2×' }).press('Enter');
   await becomes(page, 'playbackRate', 2);
 });
@@ -129,8 +129,8 @@ test('live video has no speed, and is cast by its playlist', async (t) => {
   t.after(() => encoder.stop());
   await channel.live(2);
   const page = await openWithDevices(t, '/mara');
-  assert.ok(await page.locator('.speed').isHidden());
   await pressControl(page, 'Quality');
+  assert.equal(await page.getByRole('group', { name: 'Speed' }).count(), 0);
   const menu = page.getByRole('menu').filter({ hasText: 'Smoothest playback' });
   const hidden = await menu.evaluate((e) => e.scrollHeight - e.clientHeight);
   assert.equal(hidden, 0, 'a phone shows the whole menu');

@@ -66,7 +66,7 @@ const SCREENS = {
     ['for-subscribers', '/noor', '.paywall form'],
     ['paywall-tiers', '/noor', '.tiers', (page) => page.locator('.paywall summary').click()],
     ['subscribe', '/mara', '.tiers', (page) => page.locator('.support').first().click()],
-    ['speed', '/mara/vod/BROADCAST', '.player .menu:not([hidden])', press('speed')],
+    ['player-menu', '/mara/vod/BROADCAST', '.player .menu:not([hidden])', press('playerOptions')],
     ['clip', '/mara/vod/BROADCAST', '.clip-preview', press('clip')],
     ['profile', '/-/account', 'input[name=shown_name]'],
     ['paid', '/-/account/payments', '.list li'],

@@ -30,6 +30,14 @@ const languageNames = once(
   (code: string) => new Intl.DisplayNames([code], { type: 'language' }).of(code) ?? code,
 );
 
+const decimals = once(
+  (digits: number) =>
+    new Intl.NumberFormat(language(), {
+      minimumFractionDigits: digits,
+      maximumFractionDigits: digits,
+    }),
+);
+
 const currencies = once(
   ({ currency, digits }: { currency: string; digits: number }) =>
     new Intl.NumberFormat(language(), {
@@ -64,6 +72,11 @@ export function prepareFormats(): void {
 
 export function number(n: number): string {
   return inLanguage(language(), n);
+}
+
+/** "0.2" or "0,2". */
+export function tenths(n: number): string {
+  return language() === 'en' ? n.toFixed(1) : decimals(1).format(n);
 }
 
 export function day(ms: number): string {

@@ -5,6 +5,7 @@ import type { RoomEvent } from 'weir-client/chat/events';
 import { messageLine, textNodes, tipLine, type LineActions } from './line';
 import { changedSetting, changedText } from './settings';
 import { noticeText } from './notices';
+import { spokenSwitch } from './spoken';
 import type { RoomState } from './state';
 import { h, icon, replace } from '../app/dom';
 import { dayName, span } from '../app/format';
@@ -40,7 +41,6 @@ function banText(user: string, seconds: number): string {
 export class Lines {
   private readonly list = h('ol', {
     class: 'lines',
-    'aria-live': 'polite',
     'aria-label': t.messages,
     tabindex: 0,
   });
@@ -73,7 +73,7 @@ export class Lines {
     private readonly actions: LineActions,
     private readonly tools: HTMLElement,
   ) {
-    this.element.append(tools, this.list, this.newer);
+    this.element.append(tools, spokenSwitch(this.list), this.list, this.newer);
     this.sizes.observe(this.list);
     this.sizes.observe(tools);
     this.list.addEventListener('scroll', () => this.scrolled());

@@ -1,9 +1,10 @@
 // Which captions the viewer sees. With one track the button is a switch; with more it opens a menu.
-import { h, icon } from '../app/dom';
+import { h } from '../app/dom';
 import { languageName } from '../app/format';
 import { recall, remember } from '../app/store';
 import { t } from '../text';
-import { Menu } from './menu';
+import { button, setState, showAs } from './controls/buttons';
+import { Menu, type Choice } from './menu';
 
 /** Also turns 'ger' into 'de'. */
 function baseOf(tag: string): string {
@@ -21,23 +22,24 @@ export function bestLanguage(offered: string[], wanted: string[]): string | unde
 }
 
 export class CaptionChoice {
-  readonly button = h(
-    'button',
-    {
-      type: 'button',
-      class: 'ib',
-      'aria-label': t.captions,
-      title: t.captions,
-      onclick: () => (this.languages.length > 1 ? this.menu.toggle() : this.toggle()),
-    },
-    icon('cc'),
-  );
+  readonly button = button('captions', () => (this.hasMenu ? this.menu.toggle() : this.toggle()));
   readonly menu = new Menu(this.button);
   /** The browser's own captions need a video that nothing covers. */
   readonly overPicture = h('p', { class: 'cues', dir: 'auto' });
   private known = 0;
 
-  constructor(private readonly tracks: () => TextTrack[]) {}
+  constructor(
+    private readonly tracks: () => TextTrack[],
+    private readonly hasRoomForMenu: () => boolean,
+  ) {}
+
+  get isOn(): boolean {
+    return this.shown !== undefined;
+  }
+
+  private get hasMenu(): boolean {
+    return this.languages.length > 1 && this.hasRoomForMenu();
+  }
 
   /** A browser that plays HLS itself adds a second track for each language. */
   private get languages(): string[] {
@@ -57,19 +59,24 @@ export class CaptionChoice {
   /** Call it often: tracks appear at any time, and the browser has controls of its own. */
   tick(): void {
     if (this.tracks().length !== this.known) return this.apply();
+    const { button: opener, hasMenu } = this;
+    opener.hidden = this.languages.length === 0;
+    showAs(opener, 'cc', t.captions);
+    setState(opener, 'aria-pressed', this.isOn);
+    if (hasMenu) setState(opener, 'aria-expanded', this.menu.isOpen);
+    else opener.removeAttribute('aria-expanded');
+    this.menu.draw([{ name: t.captionsGroup, choices: hasMenu ? this.choices() : [] }]);
+  }
+
+  choices(): Choice[] {
     const { languages, shown } = this;
-    this.button.hidden = languages.length === 0;
-    this.button.setAttribute('aria-pressed', String(shown !== undefined));
-    if (languages.length < 2) return this.button.removeAttribute('aria-expanded');
-    this.button.setAttribute('aria-expanded', String(this.menu.isOpen));
-    this.menu.draw(
-      [undefined, ...languages].map((language) => ({
-        id: `captions ${language}`,
-        name: language === undefined ? t.captionsOff : languageName(language) || t.captionsInVideo,
-        isChosen: language === shown,
-        choose: () => this.choose(language),
-      })),
-    );
+    if (languages.length === 0) return [];
+    return [undefined, ...languages].map((language) => ({
+      id: `captions ${language}`,
+      name: language === undefined ? t.captionsOff : languageName(language) || t.captionsInVideo,
+      isChosen: language === shown,
+      choose: () => this.choose(language),
+    }));
   }
 
   drawOverPicture(isCovered: boolean): void {

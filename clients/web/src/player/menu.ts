@@ -1,5 +1,7 @@
 // A list of choices that a button opens, for mouse, touch and keyboard.
 import { h } from '../app/dom';
+import { setState } from './controls/buttons';
+import { Sheet } from './controls/sheet';
 
 export interface Choice {
   /** Stays the same while other entries come and go. */
@@ -11,15 +13,34 @@ export interface Choice {
   choose(): void;
 }
 
+export interface Group {
+  name: string;
+  choices: Choice[];
+}
+
+/** Gives `parent` one child for each id. Those that stay keep a press and the focus. */
+function arrange(parent: HTMLElement, tag: 'div' | 'button', ids: string[]): HTMLElement[] {
+  const known = new Map(([...parent.children] as HTMLElement[]).map((el) => [el.dataset.id!, el]));
+  known.forEach((el, id) => {
+    if (!ids.includes(id)) el.remove();
+  });
+  return ids.map((id, i) => {
+    const el = known.get(id) ?? h(tag, { 'data-id': id });
+    if (parent.children[i] !== el) parent.insertBefore(el, parent.children[i] ?? null);
+    return el;
+  });
+}
+
 export class Menu {
   readonly element = h('div', { class: 'menu', role: 'menu', hidden: true });
+  private sheet: Sheet | undefined;
 
   constructor(private readonly opener: HTMLElement) {
     opener.setAttribute('aria-expanded', 'false');
     this.element.addEventListener('keydown', (e) => this.key(e));
     this.element.addEventListener('focusout', (e) => {
       const to = e.relatedTarget as Node | null;
-      if (to && to !== opener && !this.element.contains(to)) this.close();
+      if (to && !this.contains(to)) this.close();
     });
   }
 
@@ -27,50 +48,62 @@ export class Menu {
     return !this.element.hidden;
   }
 
-  /** Also true for its button. */
+  /** Also true for its button and its sheet. */
   contains(node: Node): boolean {
-    return this.element.contains(node) || this.opener.contains(node);
+    const frame = this.element.closest('.sheet') ?? this.element;
+    return frame.contains(node) || this.opener.contains(node);
   }
 
-  /** Entries that stay keep their buttons, so that a press or the focus on one is not lost. */
-  draw(choices: Choice[]): void {
-    const { children } = this.element;
-    const buttons = new Map(([...children] as HTMLElement[]).map((b) => [b.dataset.id, b]));
-    buttons.forEach((b, id) => {
-      if (!choices.some((c) => c.id === id)) b.remove();
-    });
-    choices.forEach((c, i) => {
-      const button = buttons.get(c.id) ?? h('button', { 'data-id': c.id });
-      if (children[i] !== button) this.element.insertBefore(button, children[i] ?? null);
-      button.setAttribute('role', c.isSwitch ? 'menuitemcheckbox' : 'menuitemradio');
-      button.onclick = () => {
-        this.close();
-        c.choose();
-      };
-      button.setAttribute('aria-checked', String(c.isChosen));
-      if (button.textContent !== c.name) button.textContent = c.name;
+  /** Empty groups are left out. */
+  draw(all: Group[]): void {
+    const groups = all.filter((group) => group.choices.length > 0);
+    const names = groups.map((group) => group.name);
+    arrange(this.element, 'div', names).forEach((box, i) => {
+      setState(box, 'role', 'group');
+      setState(box, 'aria-label', names[i]);
+      this.drawChoices(box, groups[i].choices);
     });
   }
 
-  toggle(): void {
+  toggle(isSheet = false): void {
     if (this.isOpen) return this.close();
     this.element.hidden = false;
     this.opener.setAttribute('aria-expanded', 'true');
+    if (isSheet) (this.sheet ??= new Sheet(this.element, () => this.close())).open();
     this.element.querySelector<HTMLElement>('[aria-checked=true]')?.focus({ preventScroll: true });
   }
 
   close(): void {
     if (!this.isOpen) return;
-    const hadFocus = this.element.contains(document.activeElement);
+    const hadFocus = this.sheet?.isOpen || this.element.contains(document.activeElement);
     this.element.hidden = true;
+    this.sheet?.close();
     this.opener.setAttribute('aria-expanded', 'false');
     if (hadFocus) this.opener.focus({ preventScroll: true });
   }
 
+  private drawChoices(box: HTMLElement, choices: Choice[]): void {
+    const ids = choices.map((choice) => choice.id);
+    arrange(box, 'button', ids).forEach((button, i) => {
+      const choice = choices[i];
+      setState(button, 'role', choice.isSwitch ? 'menuitemcheckbox' : 'menuitemradio');
+      setState(button, 'aria-checked', choice.isChosen);
+      button.onclick = () => {
+        this.close();
+        choice.choose();
+      };
+      if (button.textContent !== choice.name) button.textContent = choice.name;
+    });
+  }
+
   private key(e: KeyboardEvent): void {
-    const all = [...this.element.children] as HTMLElement[];
+    const all = [...this.element.querySelectorAll<HTMLElement>('button')];
     const at = all.indexOf(document.activeElement as HTMLElement);
     const to: Record<string, number> = { ArrowDown: at + 1, ArrowUp: at - 1, Home: 0, End: -1 };
+    if (this.sheet?.isOpen) {
+      const step = document.dir === 'rtl' ? -1 : 1; // its choices stand side by side
+      Object.assign(to, { ArrowRight: at + step, ArrowLeft: at - step });
+    }
     const next = to[e.key];
     if (next !== undefined) all[(next + all.length) % all.length]?.focus();
     else if (e.key === 'Escape') this.close();

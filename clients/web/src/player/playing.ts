@@ -47,6 +47,8 @@ export class Playing {
   readonly reporter: Reporter;
   /** Playing has failed, and will be tried again. */
   readonly isLost = signal(false);
+  /** The thumbnail's address, once a server has delivered it. */
+  readonly poster = signal('');
   /** These three are replaced when playing begins again. */
   engine!: Engine;
   cast!: Cast;
@@ -224,7 +226,7 @@ export class Playing {
   private showPoster(thumbnail: string | null): void {
     if (!thumbnail) return;
     void findPoster(thumbnail).then((address) => {
-      if (!this.isClosed) this.video.poster = address;
+      if (!this.isClosed) this.video.poster = this.poster.value = address;
     });
   }
 

@@ -5,6 +5,7 @@ import type { Overview } from '../net/api';
 import { onCurrent } from '../net/nodes';
 import { loadPicture } from '../net/pictures';
 import { t } from '../text';
+import { setState } from './controls/buttons';
 import type { Timeline } from './timeline';
 
 export const SEEK_S = 10;
@@ -101,7 +102,7 @@ export class SeekBar {
       '--v',
       `${end > start ? Math.min(1, (input.valueAsNumber - start) / (end - start)) * 100 : 100}%`,
     );
-    input.setAttribute('aria-valuetext', text);
+    setState(input, 'aria-valuetext', text);
     this.element.style.setProperty('--end', input.max);
     if (!o || o === this.drawn) return;
     this.drawn = o;

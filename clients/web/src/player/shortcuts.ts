@@ -1,4 +1,5 @@
 // The player's keys. They work wherever the focus is, except where a key already means something: typing, menus, lists of choices.
+import { hasLetterKeys } from './letter_keys';
 
 export type Action =
   | 'play'
@@ -49,6 +50,7 @@ export function shortcut(e: KeyboardEvent): Action | undefined {
     return undefined;
   if (at.closest(LETTERS_MATTER)) return undefined;
   const key = keyOf(e);
+  if (/^[a-z]$/.test(key) && !hasLetterKeys()) return undefined;
   if (key === 'ArrowUp' || key === 'ArrowDown') {
     if (!at.closest('.player') || at.closest('input')) return undefined; // they scroll the page, and move sliders
   } else if (key.length !== 1 || key === ' ') {

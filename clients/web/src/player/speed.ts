@@ -2,7 +2,7 @@
 import { h } from '../app/dom';
 import { number } from '../app/format';
 import { t } from '../text';
-import { Menu } from './menu';
+import { Menu, type Choice } from './menu';
 
 const RATES = [0.5, 0.75, 1, 1.25, 1.5, 1.75, 2];
 
@@ -34,20 +34,22 @@ export class Speed {
     if (rate !== this.shown) this.draw(rate);
   }
 
+  choices(): Choice[] {
+    return RATES.map((rate) => ({
+      id: String(rate),
+      name: nameOf(rate),
+      isChosen: rate === this.shown,
+      choose: () => {
+        chosen = rate;
+        this.changed();
+      },
+    }));
+  }
+
   private draw(now: number): void {
     this.shown = now;
     this.button.textContent = nameOf(now);
     this.button.setAttribute('aria-label', `${t.speed}: ${nameOf(now)}`);
-    this.menu.draw(
-      RATES.map((rate) => ({
-        id: String(rate),
-        name: nameOf(rate),
-        isChosen: rate === now,
-        choose: () => {
-          chosen = rate;
-          this.changed();
-        },
-      })),
-    );
+    this.menu.draw([{ name: t.speed, choices: this.choices() }]);
   }
 }

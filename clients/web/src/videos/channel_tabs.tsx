@@ -20,7 +20,7 @@ import { Library } from './library';
 import { tabLink } from './links';
 import { Latest } from './offline';
 
-const PHONE = '(max-width: 860px)';
+const PHONE = '(max-width: 860px), (max-height: 480px)';
 
 /** The chat is a tab on phones only. */
 export function useIsPhone(): boolean {

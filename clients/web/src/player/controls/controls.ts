@@ -1,18 +1,24 @@
 // The player's controls, over its video. They act on the source that it plays at the moment.
-import { h, icon, setIcon } from '../../app/dom';
-import { clock, number } from '../../app/format';
+import { h, icon } from '../../app/dom';
+import { clock, number, tenths } from '../../app/format';
 import { remember } from '../../app/store';
-import type { IconName } from '../../parts/icons';
 import { t } from '../../text';
 import { CaptionChoice } from '../caption_choice';
 import { SOUND } from '../control/types';
 import { isFull, toggleFull } from '../full_screen';
+import { hasLetterKeys, toggleLetterKeys } from '../letter_keys';
 import { Menu } from '../menu';
 import type { Player } from '../player';
 import type { Playing } from '../playing';
 import { SEEK_S, SeekBar } from '../seek_bar';
 import { shortcut, type Action } from '../shortcuts';
 import { Speed } from '../speed';
+import { button, setState, showAs } from './buttons';
+import { Gestures } from './gestures';
+import { Layout } from './layout';
+import { feedMediaSession } from './media_session';
+import { turnScreen } from './orientation';
+import './controls.css';
 
 const TICK_MS = 250;
 const MENU_MS = 3000;
@@ -20,19 +26,6 @@ const HIDE_MS = 2500;
 const STALLED_MS = 5000;
 const NOTICE_MS = 4000;
 const VOLUME_STEPS = 20;
-const DOUBLE_MS = 220; // a second click within it makes a double click of both
-
-function button(name: IconName, label: string, onclick: () => void, extra = ''): HTMLButtonElement {
-  const b = h('button', {
-    type: 'button',
-    class: `ib ${extra}`,
-    'aria-label': label,
-    title: label,
-    onclick,
-  });
-  setIcon(b, name);
-  return b;
-}
 
 export class Controls {
   private readonly element: HTMLElement;
@@ -40,31 +33,39 @@ export class Controls {
   private playing: Playing | undefined;
   private timers: number[] = [];
   private hideTimer: number | undefined;
-  private clickTimer: number | undefined;
   private noticeTimer: number | undefined;
   private hadPicture = performance.now();
-  private hasToggled = false; // the first click of what may become a double click has acted
-  private isTouch = false; // the last press was a finger's or a pen's
-  private isSpent = false; // the press under way has shown the controls or closed the menu, and does nothing else
-  private readonly play = button('play', t.playOrPause, () => this.togglePlay());
-  private readonly back = button('back', t.back(SEEK_S), () => this.playing?.skip(-SEEK_S));
-  private readonly mute = button('vol', t.mute, () => this.toggleMute());
-  private readonly full = button('full', t.fullScreen, toggleFull);
-  private readonly theatre = button('theatre', t.theatre, () => this.toggleTheatre(), 'wide');
-  private readonly inset = button('pip', t.pictureInPicture, () => this.togglePicture(), 'wide');
-  private readonly cc = new CaptionChoice(() => this.playing?.engine.captions() ?? []);
-  private readonly gear = button('gear', t.quality, () => this.toggleMenu());
+  private readonly gestures: Gestures;
+  private readonly layout: Layout;
+  private readonly play = button('play', () => this.togglePlay());
+  private readonly back = button('back', () => this.skip(-SEEK_S));
+  private readonly forward = button('forward', () => this.skip(SEEK_S));
+  private readonly mute = button('mute', () => this.toggleMute());
+  private readonly full = button('full', toggleFull);
+  private readonly theatre = button('theatre', () => this.toggleTheatre());
+  private readonly inset = button('pip', () => this.togglePicture());
+  private readonly cc = new CaptionChoice(
+    () => this.playing?.engine.captions() ?? [],
+    () => !this.layout.isCompact,
+  );
+  private readonly gear = button('settings', () => this.toggleMenu());
   private readonly menu = new Menu(this.gear);
-  private readonly castButton = button('cast', t.cast, () => void this.playing?.cast.choose());
+  private readonly castButton = button('cast', () => void this.playing?.cast.choose());
   private readonly speed: Speed;
   private readonly notice = h('p', { class: 'said-by-player', 'aria-live': 'polite' });
+  /** What a key has changed. The focus is seldom on that key's button. */
+  private readonly spoken = h('p', { class: 'sr', 'aria-live': 'polite' });
   private readonly liveButton = h('button', {
     type: 'button',
     class: 'btn live-button',
     onclick: () => this.playing?.goLive(),
   });
   private readonly liveText = h('span', { class: 'live flow' });
-  private readonly latency = h('span', { class: 'small num latency', title: t.latency });
+  private readonly latency = h('span', {
+    class: 'small num latency',
+    dir: 'auto',
+    title: t.latency,
+  });
   private readonly time = h('span', { class: 'small num time' });
   private readonly unmute = h(
     'button',
@@ -99,24 +100,28 @@ export class Controls {
       if (this.playing?.rewind) this.playing.rewind.rate = undefined;
       this.tick();
     });
+    this.layout = new Layout(this.element, () => this.closeMenus());
+    this.gestures = new Gestures(this.element, this.video, {
+      leaveMenu: (pressed) => this.leaveMenu(pressed),
+      areShown: () => !this.element.classList.contains('idle'),
+      show: () => this.wake(),
+      hide: () => this.element.classList.add('idle'),
+      togglePlay: () => this.togglePlay(),
+      skip: (seconds) => this.skip(seconds),
+    });
     this.liveButton.append(this.liveText);
+    const options = [this.cc.button, this.speed.button, this.gear, this.castButton, this.inset];
     const row = h(
       'div',
       { class: 'row' },
-      this.play,
-      this.back,
+      h('div', { class: 'transport' }, this.play, this.back, this.forward),
       this.mute,
-      h('span', { class: 'vol wide' }, this.volume),
+      h('span', { class: 'vol' }, this.volume),
       this.liveButton,
       this.latency,
       this.time,
       h('span', { class: 'grow' }),
-      this.cc.button,
-      this.speed.button,
-      this.gear,
-      this.castButton,
-      this.inset,
-      this.theatre,
+      h('div', { class: 'options' }, ...options, this.theatre),
       this.full,
     );
     this.element.append(
@@ -125,6 +130,8 @@ export class Controls {
       this.noCodec,
       this.stalled,
       this.notice,
+      this.spoken,
+      this.gestures.feedback,
       this.unmute,
       h('div', { class: 'ctl', dir: 'ltr' }, this.bar.element, row),
       this.menu.element,
@@ -132,20 +139,20 @@ export class Controls {
       this.cc.menu.element,
     );
     this.listen();
+    feedMediaSession();
   }
 
   /** The player has another source, none, or another slot. */
   follow(playing: Playing | undefined): void {
     this.timers.forEach((timer) => clearInterval(timer));
-    clearTimeout(this.clickTimer);
-    for (const menu of [this.menu, this.speed.menu, this.cc.menu]) menu.close();
+    this.gestures.cancel();
+    this.closeMenus();
     this.playing?.picture.remove();
     this.playing = playing;
     if (!playing) return;
     this.video.after(playing.picture);
     this.bar.follow(playing.source.timeline);
     this.theatre.hidden = !this.player.slot?.hasTheatre;
-    this.theatre.setAttribute('aria-pressed', String(document.body.classList.contains('theatre')));
     this.castButton.hidden = !playing.cast.isPossible;
     this.time.hidden = playing.isLive;
     this.liveButton.hidden = this.latency.hidden = !playing.isLive;
@@ -160,33 +167,47 @@ export class Controls {
     this.wake();
   }
 
+  /** The compact layout has no menus for speed and captions, so this one has them too. */
   drawQualities(): void {
-    if (this.playing) this.menu.draw(this.playing.engine.choices());
+    const { playing } = this;
+    if (!playing) return;
+    const { isCompact } = this.layout;
+    const qualities = playing.cast.isPlain ? [] : playing.engine.choices(); // a TV has its own
+    const letters = {
+      id: 'letters',
+      name: t.letterKeys,
+      isSwitch: true,
+      isChosen: hasLetterKeys(),
+      choose: toggleLetterKeys,
+    };
+    this.menu.draw([
+      { name: t.quality, choices: qualities },
+      { name: t.speed, choices: isCompact && !playing.engine.live ? this.speed.choices() : [] },
+      { name: t.captionsGroup, choices: isCompact ? this.cc.choices() : [] },
+      { name: t.keyboardGroup, choices: [letters] },
+    ]);
+    const chosen = qualities.find((choice) => choice.isChosen);
+    showAs(this.gear, 'gear', chosen ? `${t.playerOptions}: ${chosen.name}` : t.playerOptions);
+  }
+
+  private get menus(): Menu[] {
+    return [this.menu, this.speed.menu, this.cc.menu];
   }
 
   private listen(): void {
     const v = this.video;
     for (const e of ['play', 'pause', 'volumechange', 'seeked'])
       v.addEventListener(e, () => this.tick());
+    for (const e of ['play', 'pause']) v.addEventListener(e, () => this.wake());
     const busy = (on: boolean) => () => this.element.classList.toggle('busy', on);
     for (const e of ['waiting', 'loadstart', 'seeking']) v.addEventListener(e, busy(true));
     for (const e of ['playing', 'canplay', 'timeupdate']) v.addEventListener(e, busy(false));
-    v.addEventListener('click', (e) => this.onClick(e));
-    v.addEventListener('dblclick', () => this.onDoubleClick());
-    this.element.addEventListener('pointerdown', (e) => this.onPress(e), { capture: true });
-    this.element.addEventListener(
-      'click',
-      (e) => {
-        if (this.isSpent && e.detail !== 0) e.stopPropagation(); // 0: by keyboard
-        this.isSpent = false;
-      },
-      { capture: true },
-    );
-    for (const e of ['pointermove', 'focusin', 'keydown']) {
-      this.element.addEventListener(e, () => this.wake());
-    }
+    for (const e of ['focusin', 'keydown']) this.element.addEventListener(e, () => this.wake());
+    this.element.addEventListener('pointermove', (e) => {
+      if (e.pointerType === 'mouse' || e.target !== v) this.wake(); // no tap is quite still
+    });
     document.addEventListener('keydown', (e) => this.key(e));
-    isFull.subscribe((is) => setIcon(this.full, is ? 'unfull' : 'full'));
+    isFull.subscribe(() => this.drawFull());
   }
 
   /** Controls show while the pointer moves, and stay while paused. */
@@ -195,46 +216,20 @@ export class Controls {
     clearTimeout(this.hideTimer);
     this.hideTimer = window.setTimeout(() => {
       const isUsed =
-        this.menu.isOpen ||
-        this.speed.menu.isOpen ||
-        this.cc.menu.isOpen ||
+        this.menus.some((menu) => menu.isOpen) ||
         this.element.querySelector('.ctl :focus-visible') !== null;
       if (!this.video.paused && !isUsed) this.element.classList.add('idle');
     }, HIDE_MS);
   }
 
-  private onPress(e: PointerEvent): void {
-    const at = e.target as Node;
-    const left = [this.menu, this.speed.menu, this.cc.menu].find(
-      (menu) => menu.isOpen && !menu.contains(at),
-    );
-    const closes = left !== undefined;
+  private closeMenus(): void {
+    for (const menu of this.menus) menu.close();
+  }
+
+  private leaveMenu(pressed: Node): boolean {
+    const left = this.menus.find((menu) => menu.isOpen && !menu.contains(pressed));
     left?.close();
-    this.isTouch = e.pointerType !== 'mouse';
-    this.isSpent =
-      closes || (this.isTouch && at === this.video && this.element.classList.contains('idle'));
-    this.wake();
-  }
-
-  /** On the picture. A mouse plays and pauses, a finger hides the controls; a double click of either changes to full screen. */
-  private onClick(e: MouseEvent): void {
-    if (e.detail > 1) return;
-    this.hasToggled = false;
-    if (this.isTouch && !this.video.paused) this.element.classList.add('idle');
-    else if (this.isTouch) this.togglePlay();
-    else {
-      this.clickTimer = window.setTimeout(() => {
-        this.hasToggled = true;
-        this.togglePlay();
-      }, DOUBLE_MS);
-    }
-  }
-
-  private onDoubleClick(): void {
-    clearTimeout(this.clickTimer);
-    if (this.hasToggled) this.togglePlay();
-    this.hasToggled = false;
-    toggleFull();
+    return left !== undefined;
   }
 
   /** While one browses, the keys belong to the screen. */
@@ -256,7 +251,21 @@ export class Controls {
     const action = shortcut(e);
     if (action === undefined) return;
     actions[action]();
+    this.speak(action);
     this.wake();
+  }
+
+  /** Browsers announce full screen and picture-in-picture themselves. */
+  private speak(action: Action): void {
+    const { paused, muted } = this.video;
+    const isTheatre = document.body.classList.contains('theatre');
+    const states: Partial<Record<Action, string>> = {
+      play: paused ? t.saidPaused : t.saidPlaying,
+      mute: muted ? t.saidMuted : t.saidSoundOn,
+      captions: this.cc.isOn ? t.saidCaptionsOn : t.saidCaptionsOff,
+      theatre: isTheatre ? t.saidTheatreOn : t.saidTheatreOff,
+    };
+    this.spoken.textContent = states[action] ?? '';
   }
 
   // --- Actions ---
@@ -266,18 +275,30 @@ export class Controls {
     else this.playing?.pause();
   }
 
+  /** False: live video has nothing ahead. */
+  private skip(seconds: number): boolean {
+    if (seconds > 0 && this.isAtLiveEdge) return false;
+    this.playing?.skip(seconds);
+    return true;
+  }
+
+  private get isAtLiveEdge(): boolean {
+    return this.playing?.isLive === true && !this.element.classList.contains('behind');
+  }
+
   private toggleMenu(): void {
-    this.menu.toggle();
+    this.drawQualities();
+    this.menu.toggle(this.layout.isCompact);
     this.refreshMenu();
   }
 
-  /** A rendition is not offered while its transcoder can't keep up, and a recording can get more. */
+  /** A rendition is not offered while its transcoder is behind, and a recording can get more. */
   private refreshMenu(): void {
     if (this.menu.isOpen) void this.playing?.engine.learn();
   }
 
   private toggleMute(): void {
-    this.player.setMuted(!this.video.muted);
+    this.player.setMuted(!this.video.muted && this.video.volume > 0);
     if (!this.video.muted && this.video.volume === 0) this.video.volume = 0.5;
     remember('muted', String(this.video.muted));
   }
@@ -298,8 +319,8 @@ export class Controls {
 
   private toggleTheatre(): void {
     if (!this.player.slot?.hasTheatre) return;
-    const isOn = document.body.classList.toggle('theatre');
-    this.theatre.setAttribute('aria-pressed', String(isOn));
+    document.body.classList.toggle('theatre');
+    this.drawButtons();
   }
 
   private togglePicture(): void {
@@ -324,13 +345,9 @@ export class Controls {
     const { playing, video: v } = this;
     if (!playing) return;
     const { engine, cast, picture } = playing;
-    setIcon(this.play, v.paused ? 'play' : 'pause');
-    setIcon(this.mute, v.muted || v.volume === 0 ? 'muted' : 'vol');
     picture.hidden =
       v.readyState < HTMLMediaElement.HAVE_CURRENT_DATA ||
       (v.videoWidth > 0 && v.dataset.quality !== SOUND);
-    this.volume.value = String(v.muted ? 0 : v.volume);
-    this.volume.style.setProperty('--v', `${Number(this.volume.value) * 100}%`);
     this.unmute.hidden = !v.muted || v.paused || this.player.wantsMuted;
     this.noCodec.hidden = !engine.lacksCodec || v.videoWidth > 0;
     if (
@@ -345,15 +362,47 @@ export class Controls {
     this.cc.drawOverPicture(!picture.hidden);
     playing.tick();
     this.speed.apply(engine.live, playing.rewind?.rate);
-    this.gear.hidden = cast.isPlain; // the device chooses the quality
-    this.castButton.setAttribute('aria-pressed', String(cast.isConnected));
-    this.tickSeek(playing);
     if (playing.isLive) this.tickLive(playing);
+    this.tickSeek(playing);
+    this.drawQualities();
+    this.drawButtons();
+    this.drawVolume();
+    this.drawFull();
+  }
+
+  private drawButtons(): void {
+    const { paused } = this.video;
+    showAs(this.play, paused ? 'play' : 'pause', paused ? t.playKey : t.pauseKey);
+    showAs(this.back, 'back', t.back(SEEK_S));
+    showAs(this.forward, 'forward', t.forwardBy(SEEK_S));
+    showAs(this.castButton, 'cast', t.cast);
+    showAs(this.inset, 'pip', t.pictureInPicture);
+    showAs(this.theatre, 'theatre', t.theatre);
+    setState(this.forward, 'aria-disabled', this.isAtLiveEdge);
+    setState(this.castButton, 'aria-pressed', this.playing?.cast.isConnected === true);
+    setState(this.inset, 'aria-pressed', document.pictureInPictureElement === this.video);
+    setState(this.theatre, 'aria-pressed', document.body.classList.contains('theatre'));
+  }
+
+  private drawVolume(): void {
+    const level = this.video.muted ? 0 : this.video.volume;
+    const percent = Math.round(100 * level);
+    showAs(this.mute, level === 0 ? 'muted' : 'vol', level === 0 ? t.unmuteKey : t.mute);
+    this.volume.value = String(level);
+    this.volume.style.setProperty('--v', `${percent}%`);
+    setState(this.volume, 'aria-valuetext', level === 0 ? t.saidMuted : `${percent}%`);
+  }
+
+  private drawFull(): void {
+    const is = isFull.peek();
+    showAs(this.full, is ? 'unfull' : 'full', is ? `${t.leaveFull} (f)` : t.fullScreen);
+    turnScreen(is && this.layout.isTouch, this.video);
   }
 
   private tickSeek(playing: Playing): void {
     const [at, end] = [playing.position(), playing.duration()];
-    const text = playing.engine.live ? (this.liveText.textContent ?? '') : clock(at);
+    const whenLive = (this.isAtLiveEdge ? this.liveText : this.latency).textContent;
+    const text = playing.isLive && whenLive ? whenLive : t.positionOf(clock(at), clock(end));
     this.bar.show(playing.earliest(), end, at, text);
     this.time.textContent = `${clock(at)} / ${clock(end)}`;
   }
@@ -367,10 +416,12 @@ export class Controls {
     const present = timeline?.isRerun ? t.rerun : t.live;
     const text = behind ? t.toLive : present;
     if (this.liveText.textContent !== text) this.liveText.textContent = text;
-    if (seconds === undefined || seconds < 0) {
+    if (seconds === undefined || seconds < 0 || this.video.played.length === 0) {
       this.latency.textContent = '';
       return;
     }
-    this.latency.textContent = behind ? t.behind(clock(seconds)) : `${seconds.toFixed(1)} s`;
+    this.latency.textContent = behind
+      ? t.behind(clock(seconds))
+      : `${tenths(seconds)} ${t.seconds}`;
   }
 }
