@@ -73,6 +73,7 @@ test('a viewer continues a series', async (t) => {
 
   await page.getByText('Video 1 of 3').waitFor();
   await seek(page, LENGTH_S - 1);
+  await page.locator('.stage').getByText('Up next: Knots 2').waitFor();
   await playing(page, 'Knots 2');
   await seek(page, 90);
   await until('the middle', async () => (await playerState(page)).time > 92);
