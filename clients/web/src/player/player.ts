@@ -11,14 +11,7 @@ import { t } from '../text';
 import { Controls } from './controls/controls';
 import { current } from './current';
 import { Playing, type About, type Source } from './playing';
-
-/** Where the player is shown. */
-export interface Slot {
-  element: HTMLElement;
-  /** The page can give the picture all of its width. */
-  hasTheatre: boolean;
-  isMini: boolean;
-}
+import type { Slot, Surface } from './surface';
 
 type IPhoneVideo = HTMLVideoElement & { webkitPresentationMode?: string };
 
@@ -31,16 +24,15 @@ function isSame(a: Source, b: Source): boolean {
   );
 }
 
-export class Player {
+export class Player implements Surface {
   readonly video: IPhoneVideo = h('video', { playsinline: true });
   readonly element = h(
     'div',
     { class: 'player', tabindex: 0, role: 'region', 'aria-label': t.player },
     this.video,
   );
-  readonly controls = new Controls(this);
+  readonly controls: Controls = new Controls(this);
   slot: Slot | undefined;
-  /** The last wish. The browser may mute the video against it. */
   wantsMuted = recall('muted') === 'true';
   private startedMuted = false;
   /** A browser pauses a video that leaves the document. */

@@ -8,9 +8,9 @@ import { retireCaptions } from './captions';
 import { Cast } from './cast';
 import { Engine } from './engine';
 import { findPoster, picture } from './picture';
-import type { Player } from './player';
 import { Reporter } from './quality/reporter';
 import { Rewind } from './rewind';
+import type { Surface } from './surface';
 import type { Timeline } from './timeline';
 
 const RESTARTS = { firstMs: 1000, maxMs: 8000, factor: 1.5 };
@@ -66,7 +66,7 @@ export class Playing {
   private isClosed = false;
 
   constructor(
-    private readonly player: Player,
+    private readonly player: Surface,
     readonly source: Source,
     about: About,
   ) {

@@ -7,9 +7,10 @@ import { channelLabel } from '../parts/channel_identity';
 import { t } from '../text';
 import { current } from './current';
 import { closeMini, playOnInMini } from './mini';
-import { thePlayer, type Slot } from './player';
+import { thePlayer } from './player';
 import type { About, Playing } from './playing';
 import { StageFrame } from './stage_frame';
+import type { Slot } from './surface';
 import type { Timeline } from './timeline';
 
 export { StageMessage } from './stage_frame';

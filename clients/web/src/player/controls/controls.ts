@@ -8,7 +8,7 @@ import { SOUND } from '../control/types';
 import { isFull, toggleFull } from '../full_screen';
 import { hasLetterKeys, toggleLetterKeys } from '../letter_keys';
 import { Menu } from '../menu';
-import type { Player } from '../player';
+import type { Surface } from '../surface';
 import type { Playing } from '../playing';
 import { SEEK_S, SeekBar } from '../seek_bar';
 import { shortcut, type Action } from '../shortcuts';
@@ -92,7 +92,7 @@ export class Controls {
     (by) => this.playing?.skip(by),
   );
 
-  constructor(private readonly player: Player) {
+  constructor(private readonly player: Surface) {
     this.element = player.element;
     this.video = player.video;
     this.inset.hidden = !document.pictureInPictureEnabled;
