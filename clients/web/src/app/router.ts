@@ -24,10 +24,11 @@ export type Screen = FunctionComponent<Place>;
 
 const files = import.meta.glob<{ default: Screen }>('../screens/*.tsx');
 const CHANNEL = '([a-z0-9_]{2,25})';
+const FRAME = '(?:clip-|collection-|event-)?[0-9a-f]{16}|videos|chat';
 const PAGES: [RegExp, string][] = [
   [/^\/$/, 'home'],
   [/^\/category\/(.+)$/, 'category'],
-  [new RegExp(`^/embed/${CHANNEL}(?:/((?:clip-)?[0-9a-f]{16}))?$`), 'embed'],
+  [new RegExp(`^/embed/${CHANNEL}(?:/(${FRAME}))?$`), 'embed'],
   [new RegExp(`^/dock/${CHANNEL}$`), 'dock'],
   [new RegExp(`^/${CHANNEL}/vod/([0-9a-f]{16})$`), 'broadcast'],
   [new RegExp(`^/${CHANNEL}/clip/([0-9a-f]{16})$`), 'clip'],
@@ -135,6 +136,7 @@ export async function prepareAll(): Promise<void> {
 /** A new entry of the history asks before edits are lost. */
 export function go(to: string, how: 'push' | 'replace' = 'push'): void {
   const url = new URL(to, location.href).href;
+  if (leavesFrame(url)) return void window.open(url, '_blank', 'noopener');
   if (url !== location.href && how === 'replace') replaceVisit(url);
   if (url !== location.href) {
     if (!isShown(url) && !mayLeave()) return;
@@ -142,6 +144,11 @@ export function go(to: string, how: 'push' | 'replace' = 'push'): void {
     pushVisit(url);
   }
   address.value = url;
+}
+
+/** Other sites may frame only /embed/, so no link in a frame may show another screen there. */
+function leavesFrame(url: string): boolean {
+  return placeOf(location.href).screen === 'embed' && placeOf(url).screen !== 'embed';
 }
 
 /** Whether only the fragment differs. */

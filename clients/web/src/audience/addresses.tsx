@@ -1,6 +1,7 @@
 // Guest links: signed URLs of a channel or of one recording.
 import { useId, useState } from 'preact/hooks';
 import { toast } from '../app/toast';
+import { frameCode, frameUrl } from '../embed/code';
 import { ask, type SignedAddresses } from '../net/api';
 import { forTv } from '../net/profile';
 import { CopyField } from '../parts/field';
@@ -47,6 +48,10 @@ export function Addresses({ channel, broadcast }: { channel: string; broadcast?:
           <CopyField label={t.signedPlaylist} value={signed.playlist} />
           <CopyField label={t.otherPlayers} value={forTv(signed.playlist)} />
           <CopyField label={t.signedEmbed} value={signed.embed} />
+          <CopyField
+            label={t.embedCode}
+            value={frameCode(frameUrl(signed.embed, location.origin), channel)}
+          />
         </>
       )}
       <button type="button" class="btn line danger" onClick={() => void endAll()}>

@@ -3,6 +3,7 @@
 import { placeOf } from '../app/router';
 import { keepTicket } from '../net/access';
 import { forgetRefusals } from '../net/tickets';
+import { pastOf } from './past';
 
 interface Handed {
   channel: string;
@@ -23,8 +24,10 @@ const listener = (e: MessageEvent<Handed>) => void receive(e);
 
 /** In the frame, for a click on a link. If pop-ups are blocked, the link opens as usual. */
 export function logInForFrame(click: Event): void {
-  const { name, id } = placeOf(location.href);
-  popUp = window.open(`/-/admit-player/${name}/${id}`, '_blank', 'popup,width=480,height=720');
+  const place = placeOf(location.href);
+  const { broadcast = '', clip } = pastOf(place);
+  const path = `/-/admit-player/${place.name}/${clip ? `clip-${clip}` : broadcast}`;
+  popUp = window.open(path, '_blank', 'popup,width=480,height=720');
   if (popUp === null) return;
   click.preventDefault();
   window.addEventListener('message', listener);

@@ -10,7 +10,7 @@ import { followShown } from '../net/site_server';
 import { holdTicket, liveRefusal, refusal, siteRefusal, ticketOf, tickets } from '../net/tickets';
 import type { Refusal, Subject } from '../net/tickets';
 import { withTexts } from '../text';
-import { OF_PLAYER, pastOf } from './past';
+import { isListFrame, OF_PLAYER, pastOf } from './past';
 
 const CHECK_MS = 3000;
 /** These have nothing to show without the right to the live broadcast. */
@@ -85,11 +85,12 @@ function Steering({ channel }: { channel: string }) {
 }
 
 /** The refusal that replaces the screen. `channel` is '' for a screen of no channel. */
-function refusalOf(channel: string, screen: string, isPast: boolean): Refusal | undefined {
+function refusalOf(channel: string, place: Place, isPast: boolean): Refusal | undefined {
+  const { screen } = place;
   if (channel === '') return OF_SITE.has(screen) ? siteRefusal.value : undefined;
   const why = refusal.value?.channel === channel ? refusal.value : undefined;
   if (isPast || (why && why.broadcast === undefined)) return why;
-  return OF_LIVE.has(screen) ? liveRefusalOf(channel) : undefined;
+  return OF_LIVE.has(screen) && !isListFrame(place) ? liveRefusalOf(channel) : undefined;
 }
 
 /**
@@ -109,7 +110,7 @@ export function Guard({ place, children }: { place: Place; children: ComponentCh
   const isPast = Object.keys(past).length > 0;
   const hasTicket = tickets.value.has(channel);
   const starts = useStarts(hasTicket, isPast);
-  const why = refusalOf(channel, place.screen, isPast);
+  const why = refusalOf(channel, place, isPast);
   if (why) return <Refused why={why} isBare={place.screen === 'embed'} />;
   return (
     <Fragment key={starts}>

@@ -4,8 +4,9 @@ import { useLoaded, useTitle } from '../app/hooks';
 import { address, placeOf } from '../app/router';
 import { expectedUser, logInPath, me } from '../app/session';
 import { Welcome } from '../brand/parts';
+import { Frame, LeaveButton, Scrolled } from '../embed/frame';
 import { keepTicket, obtainTicket } from '../net/access';
-import type { Issued } from '../net/api';
+import { channel as loadChannel, type Issued } from '../net/api';
 import { forgetRefusals, type Refusal, type Subject } from '../net/tickets';
 import { Empty } from '../parts/empty';
 import { PasswordField } from '../parts/field';
@@ -118,6 +119,23 @@ export function RefusedNotice({ why, isBare, level }: Props & { level: 1 | 2 }) 
   );
 }
 
+function RefusedFrame({ why }: { why: Refusal }) {
+  const { name, query } = placeOf(address.value);
+  const isChannelOpen = why.channel !== '' && why.broadcast !== undefined;
+  const channel = useLoaded(
+    async () => (isChannelOpen ? loadChannel(name) : undefined),
+    name,
+  ).value;
+  const tools = isChannelOpen && query.has('video') && <LeaveButton label={t.leaveVideo} />;
+  return (
+    <Frame name={name} channel={channel} page={`/${name}`} tools={tools} hasHeading>
+      <Scrolled>
+        <RefusedNotice why={why} isBare level={1} />
+      </Scrolled>
+    </Frame>
+  );
+}
+
 export function RefusedScreen({ why, isBare }: Props) {
   const { channel, broadcast } = why;
   const user = me.value?.user;
@@ -129,10 +147,11 @@ export function RefusedScreen({ why, isBare }: Props) {
     if (await obtainTicket(channel, { broadcast })) forgetRefusals();
   };
   useLoaded(tryAgain, `${channel} ${user}`, AGAIN_MS);
+  if (isBare) return <RefusedFrame why={why} />;
   return (
     <main class="page" id="main" tabIndex={-1}>
-      {channel === '' && !isBare && <Welcome isEntrance />}
-      <RefusedNotice why={why} isBare={isBare} level={1} />
+      {channel === '' && <Welcome isEntrance />}
+      <RefusedNotice why={why} isBare={false} level={1} />
     </main>
   );
 }

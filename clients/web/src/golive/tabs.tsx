@@ -16,7 +16,9 @@ const Audience = later(
 );
 const ChatSettings = later(async () => (await import('./fields')).ChatSettings);
 const Earnings = later(async () => (await withTexts('earnings', import('./earnings'))).Earnings);
-const EmbedSettings = later(async () => (await import('./fields')).EmbedSettings);
+const Embedding = later(
+  async () => (await withTexts('embedding', import('./embedding'))).Embedding,
+);
 const Emotes = later(async () => (await withTexts('emotes', import('./emotes'))).Emotes);
 const Look = later(async () => (await withTexts('look', import('./look'))).Look);
 const Moderators = later(
@@ -124,7 +126,7 @@ function allSections({ user, channel, query, hasMoney, dashboard }: Studio): Sec
     { id: 'guests', title: names.guests, content: <Addresses channel={channel} /> },
     { id: 'look', title: t.channelLook, content: <Look channel={channel} /> },
     { id: 'settings', title: names.stream, content: <Settings channel={channel} /> },
-    { id: 'embedding', title: names.embedding, content: <EmbedSettings channel={channel} /> },
+    { id: 'embedding', title: names.embedding, content: <Embedding channel={channel} /> },
     { id: 'webhooks', title: t.webhooks, content: <WebhooksTab path={webhooks} /> },
   ];
   return [

@@ -105,7 +105,12 @@ export function sendPositions(): Promise<void> {
   return sending;
 }
 
+/** While true, playback does not replace a later position. */
+export const onlyAdvances = signal(false);
+
 export function notePosition(position: Omit<Position, 'watched_ms'>): void {
+  const known = find(positions.peek(), position.channel, position.broadcast);
+  if (onlyAdvances.peek() && known && known.position_ms > position.position_ms) return;
   if (recall(WITHOUT_HISTORY) === viewer.peek()) return;
   store(merged([{ ...position, watched_ms: Math.round(siteTime()) }], stored()));
   sendTimer ??= window.setTimeout(() => void sendPositions(), SEND_MS);

@@ -1,6 +1,8 @@
 // Links to a channel or broadcast, and the code that shows it on another page.
 import { useState } from 'preact/hooks';
 import { clock } from '../app/format';
+import { siteName } from '../brand/brand';
+import { frameCode, frameUrl } from '../embed/code';
 import { forTv } from '../net/profile';
 import { withTicket } from '../net/tickets';
 import { t } from '../text';
@@ -10,10 +12,11 @@ import { Icon } from './icon';
 
 interface Props {
   path: string;
+  /** The path of its frame. */
   embed: string;
   title: string;
   /** The master playlist. */
-  playlist: string;
+  playlist?: string;
   /** Of a recording's player, in seconds. */
   position?: () => number;
 }
@@ -32,8 +35,9 @@ function shareWith(title: string, url: string): Promise<boolean> {
 function Links({ path, embed, title, playlist, position }: Props) {
   const [at] = useState(Math.floor(position?.() ?? 0));
   const [hasTime, setHasTime] = useState(false);
-  const isPublic = withTicket(playlist) === playlist; // else the owner makes a guest link
+  const isPublic = playlist !== undefined && withTicket(playlist) === playlist; // else the owner makes a guest link
   const link = (to: string) => new URL(hasTime ? `${to}?t=${at}` : to, location.origin).href;
+  const frame = frameUrl(embed, location.origin, { start: hasTime ? at : undefined });
   return (
     <>
       <CopyField label={t.link} value={link(path)} />
@@ -42,10 +46,7 @@ function Links({ path, embed, title, playlist, position }: Props) {
           {t.startAt(clock(at))}
         </Switch>
       )}
-      <CopyField
-        label={t.embedCode}
-        value={`<iframe src="${link(embed)}" width="640" height="360" allow="autoplay; fullscreen; picture-in-picture" allowfullscreen></iframe>`}
-      />
+      <CopyField label={t.embedCode} value={frameCode(frame, title || siteName())} />
       {isPublic && <CopyField label={t.otherPlayers} value={forTv(playlist)} />}
       {hasShareList() && (
         <button type="button" class="btn main" onClick={() => void shareWith(title, link(path))}>

@@ -3,6 +3,7 @@ import { h } from '../app/dom';
 import { languageName } from '../app/format';
 import { recall, remember } from '../app/store';
 import { t } from '../text';
+import { askedCaptions } from './asked_captions';
 import { button, setState, showAs } from './controls/buttons';
 import { Menu, type Choice } from './menu';
 
@@ -52,6 +53,7 @@ export class CaptionChoice {
   }
 
   toggle(): void {
+    askedCaptions.value = undefined;
     remember('captions', String(this.shown === undefined));
     this.apply();
   }
@@ -89,16 +91,23 @@ export class CaptionChoice {
   }
 
   private choose(language: string | undefined): void {
+    askedCaptions.value = undefined;
     remember('captions', String(language !== undefined));
     if (language !== undefined) remember('captions.language', language);
     this.apply();
   }
 
   private apply(): void {
-    const wanted = [recall('captions.language'), document.documentElement.lang]
+    const asked = askedCaptions.peek();
+    const isOn = asked === undefined ? recall('captions') === 'true' : asked !== false;
+    const wanted = [
+      typeof asked === 'string' ? asked : null,
+      recall('captions.language'),
+      document.documentElement.lang,
+    ]
       .concat(navigator.languages)
       .flatMap((tag) => tag?.toLowerCase() ?? []);
-    const language = recall('captions') === 'true' && bestLanguage(this.languages, wanted);
+    const language = isOn && bestLanguage(this.languages, wanted);
     const tracks = this.tracks();
     const matching = tracks.filter((track) => track.language.toLowerCase() === language);
     const shown = language === '' ? matching.slice(0, 1) : matching;

@@ -4,24 +4,9 @@ import { List } from '../parts/list';
 import { useList } from '../parts/use_list';
 import { t } from '../text';
 import { apiPath, pagePath } from './events';
-import { Period } from './row';
+import { DateChange, Period } from './row';
 
 const PAGE_SIZE = 6;
-
-export function DateChange({ date }: { date: Partial<EventDate> }) {
-  if (!date.cancelled && !date.moved) return null;
-  return (
-    <span class="cancelled">
-      {date.cancelled ? t.dateCancelled : t.dateMoved}
-      {date.holiday && (
-        <>
-          {' '}
-          · <bdi>{date.holiday}</bdi>
-        </>
-      )}
-    </span>
-  );
-}
 
 export function Dates({ event }: { event: ScheduledEvent }) {
   const list = useList<EventDate>(`${apiPath(event)}/dates`, 'dates', {

@@ -76,3 +76,18 @@ export function EventRow({ event, by, children }: Props) {
     </li>
   );
 }
+
+export function DateChange({ date }: { date: Partial<EventDate> }) {
+  if (!date.cancelled && !date.moved) return null;
+  return (
+    <span class="cancelled">
+      {date.cancelled ? t.dateCancelled : t.dateMoved}
+      {date.holiday && (
+        <>
+          {' '}
+          · <bdi>{date.holiday}</bdi>
+        </>
+      )}
+    </span>
+  );
+}

@@ -17,7 +17,6 @@ import { FollowButton } from '../parts/follow';
 import { Icon } from '../parts/icon';
 import { Room } from '../parts/room';
 import { ReportButton } from '../parts/report';
-import { ShareButton } from '../parts/share';
 import { SupportButtons } from '../parts/subscribe';
 import { useThanks } from '../parts/thanks';
 import { Raid } from '../player/raid';
@@ -32,6 +31,7 @@ import { CutButton } from '../recording/cut';
 import { t } from '../text';
 import { ChannelTabs, useChannelTab, type Showing } from '../videos/channel_tabs';
 import { OfflineStage } from '../videos/offline';
+import { ShareChannel } from '../videos/share_channel';
 
 const LIVE_MS = 3000;
 const CHANNEL_MS = 30_000;
@@ -126,12 +126,7 @@ function Info({
         {(user === undefined || user !== channel?.owner) && (
           <ReportButton channel={name} broadcast={stream?.broadcast} />
         )}
-        <ShareButton
-          path={`/${channel?.address ?? name}${id.startsWith('collection/') ? `/${id}` : ''}`}
-          embed={`/embed/${name}`}
-          playlist={`/hls/${name}/master.m3u8`}
-          title={who}
-        />
+        <ShareChannel name={name} address={channel?.address ?? name} who={who} tab={id} />
       </div>
     </div>
   );

@@ -1,110 +1,82 @@
-// The player alone, for other pages.
+// The frames for other pages: a channel, a video, a clip, a collection, an event, the archive and
+// the chat. embed/ has one file for each kind.
+import { useLayoutEffect, useState } from 'preact/hooks';
 import { useLoaded, useTitle } from '../app/hooks';
 import type { Place } from '../app/router';
-import { siteName } from '../brand/brand';
-import { flag } from '../embed/options';
-import { isStarted } from '../embed/start';
+import { takeFirst, type First } from '../app/state';
+import { pastOf } from '../audience/past';
+import { Frame, type Framed } from '../embed/frame';
+import { ChannelFrame } from '../embed/live';
+import { captionsOf } from '../embed/options';
+import { ClipFrame, VideoFrame } from '../embed/video';
+import { onlyAdvances } from '../home/positions';
 import * as api from '../net/api';
-import { Picture } from '../parts/cards';
-import { ChannelAvatar } from '../parts/channel_identity';
-import { Icon } from '../parts/icon';
-import { LiveStage, Stage, StageMessage } from '../player/stage';
-import { useTimeline } from '../player/use_timeline';
-import { useWatched } from '../player/watched';
+import { channelLabel } from '../parts/channel_identity';
+import { later } from '../parts/later';
+import { askedCaptions } from '../player/asked_captions';
+import { StageMessage } from '../player/stage_frame';
 import { t } from '../text';
-import { startOf } from '../text/forms';
 
-const LIVE_MS = 3000;
+const CHANNEL_MS = 30_000;
 
-/** Nothing of the stream is loaded before the click. */
-function Poster({ url, play }: { url: string | null; play(): void }) {
-  return (
-    <div class="stage poster">
-      <Picture url={url} />
-      <div class="over">
-        <button type="button" class="btn main" onClick={play}>
-          <Icon name="play" />
-          {t.play}
-        </button>
-      </div>
-    </div>
-  );
+const Blank = () => <main id="main" class="embed" />;
+const ArchiveFrame = later(async () => (await import('../embed/lists')).ArchiveFrame, Blank);
+const CollectionFrame = later(async () => (await import('../embed/lists')).CollectionFrame, Blank);
+const EventFrame = later(async () => (await import('../embed/event')).EventFrame, Blank);
+const ChatFrame = later(async () => (await import('../embed/chat')).ChatFrame, Blank);
+
+/** A frame may play while its visitor reads something else. That must not cost a position. */
+function keepPositionsUntilUsed(): () => void {
+  const events = ['pointerdown', 'keydown'];
+  const release = () => (onlyAdvances.value = false);
+  onlyAdvances.value = true;
+  events.forEach((type) => addEventListener(type, release, true));
+  return () => events.forEach((type) => removeEventListener(type, release, true));
 }
 
-function find(
-  name: string,
-  id: string,
-  isRefresh: boolean,
-): Promise<api.Clip | api.Broadcast | api.Stream | undefined> {
-  const clip = id.split('-')[1];
-  if (clip) return api.clip(name, clip);
-  return id === '' ? api.stream(name, isRefresh) : api.broadcast(name, id);
+function frameOf(place: Place, framed: Framed, first: First) {
+  const video = pastOf(place).broadcast;
+  const [kind, id = ''] = place.id.split('-');
+  switch (kind) {
+    case '':
+      return <ChannelFrame {...framed} video={video} first={first.stream} />;
+    case 'clip':
+      return <ClipFrame {...framed} id={id} />;
+    case 'collection':
+      return <CollectionFrame {...framed} collection={id} video={video} />;
+    case 'event':
+      return <EventFrame {...framed} id={id} video={video} />;
+    case 'videos':
+      return <ArchiveFrame {...framed} video={video} />;
+    case 'chat':
+      return <ChatFrame {...framed} />;
+    default:
+      return <VideoFrame {...framed} id={place.id} />;
+  }
 }
 
-function pageOf(name: string, id: string): string {
-  const clip = id.split('-')[1];
-  if (clip) return `/${name}/clip/${clip}`;
-  return id === '' ? `/${name}` : `/${name}/vod/${id}`;
-}
-
-/** `found` is false without such a channel, and null without such a video. */
-function whyNotReady(name: string, id: string, found: unknown): string {
-  if (found === false) return t.noChannel;
-  if (found !== null) return t.loading;
-  if (id.split('-')[1]) return t.noClip;
-  return id === '' ? t.isOffline(name) : t.noBroadcast;
-}
-
-export default function Embed({ name, id, query }: Place) {
-  const isPast = id !== '';
-  const clip = id.split('-')[1];
-  const { value, failed } = useLoaded(
-    async (isRefresh) => {
-      const found = await find(name, id, isRefresh);
-      if (found) return found;
-      return (await api.channel(name, isRefresh)) ? null : false; // false: there is no such channel
-    },
-    `${name}/${id}`,
-    isPast ? 0 : LIVE_MS,
-  );
-  useTitle(name);
-  const timeline = useTimeline(name, (isPast && !clip && value && value.broadcast) || undefined);
-  const watched = useWatched(!isPast && value ? (value as api.Stream) : undefined);
-  const video = isPast ? value : value !== false && watched?.stream.ready && watched.stream;
-  const isMuted = flag(query, 'muted', flag(query, 'mute', false));
-  const stage = () => {
-    if (!video)
-      return (
-        <StageMessage
-          title={failed ? t.noAnswerTrying : whyNotReady(name, id, value)}
-          isBusy={value === undefined}
-        />
-      );
-    if (!isStarted.value)
-      return <Poster url={video.thumbnail} play={() => (isStarted.value = true)} />;
-    if (watched)
-      return <LiveStage stream={watched.stream} timeline={watched.timeline} isMuted={isMuted} />;
+export default function Embed(place: Place) {
+  const { name, id, query } = place;
+  const [first] = useState(takeFirst);
+  const isOfOneVideo = /^(clip-)?[0-9a-f]{16}$/.test(id);
+  const channel = useLoaded(
+    async (isRefresh) => (await api.channel(name, isRefresh)) ?? null,
+    name,
+    isOfOneVideo ? 0 : CHANNEL_MS,
+    first.channel,
+  ).value;
+  useTitle(channelLabel(name, channel));
+  useLayoutEffect(keepPositionsUntilUsed, []);
+  useLayoutEffect(() => void (askedCaptions.value = captionsOf(query)), []);
+  if (channel === null || channel?.closed) {
+    const [title, text] = channel ? [t.closed, t.closedText] : [t.noChannel, undefined];
     return (
-      <Stage
-        key={video.broadcast}
-        url={video.playlist}
-        live={false}
-        channel={name}
-        thumbnail={video.thumbnail}
-        timeline={timeline}
-        isMuted={isMuted}
-        start={startOf(query.get('t') ?? '') || 0}
-      />
+      <Frame name={name} channel={undefined} page="/">
+        <StageMessage title={title} text={text} />
+      </Frame>
     );
-  };
-  return (
-    <main id="main" class="embed">
-      <h1 class="sr">{t.onWeir(name, siteName())}</h1>
-      {stage()}
-      <a class="btn from" href={pageOf(name, id)} target="_blank" rel="noopener">
-        <ChannelAvatar name={name} of={watched?.stream} size="s" />
-        <span class="one">{t.onWeir(name, siteName())}</span>
-      </a>
-    </main>
-  );
+  }
+  // The page's stream is out of date when an event's frame turns into the channel's.
+  if (id !== '') first.stream = undefined;
+  return frameOf(place, { name, channel, query }, first);
 }

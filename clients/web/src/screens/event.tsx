@@ -1,7 +1,5 @@
 // A scheduled event: its countdown, until the stream or the recording takes its place.
-import { useEffect, useState } from 'preact/hooks';
-import { useChannelState } from '../app/channel_state';
-import { clock, span } from '../app/format';
+import { useEffect } from 'preact/hooks';
 import { useLoaded, useTitle } from '../app/hooks';
 import { go, type Place } from '../app/router';
 import { LiveRefused, liveRefusalOf } from '../audience/guard';
@@ -14,49 +12,16 @@ import { Empty, NoAnswer } from '../parts/empty';
 import { CopyField } from '../parts/field';
 import { Icon } from '../parts/icon';
 import { LinkedText } from '../parts/linked_text';
-import { DateChange, Dates } from '../schedule/dates';
-import { destinationOf } from '../schedule/destination';
+import { ShareButton } from '../parts/share';
+import { Countdown } from '../schedule/countdown';
+import { Dates } from '../schedule/dates';
 import { apiPath, pagePath, useSchedule } from '../schedule/events';
 import type { Schedule } from '../schedule/events';
+import { dateIn, useOccasion, type Address } from '../schedule/occasion';
 import { RemindButton, UnreachableNote, useReminders } from '../schedule/remind';
 import { Cancellations, When } from '../schedule/row';
-import { EventVideos, useVideos } from '../schedule/videos';
+import { EventVideos } from '../schedule/videos';
 import { t } from '../text';
-
-const LIVE_MS = 3000;
-const DAY_S = 86_400;
-
-function useNow(schedule: Schedule): number {
-  const [, tick] = useState(0);
-  useEffect(() => {
-    const timer = setInterval(() => tick((n) => n + 1), 1000);
-    return () => clearInterval(timer);
-  }, []);
-  return schedule.now();
-}
-
-function Countdown({ event, now }: { event: ScheduledEvent; now: number }) {
-  if (event.cancelled)
-    return (
-      <p class="big event-text">
-        <DateChange date={event} />
-      </p>
-    );
-  if (now >= event.end_ms) return <p class="big">{t.eventOver}</p>;
-  if (now >= event.start_ms) return <p class="big">{t.eventAwaited}</p>;
-  const seconds = Math.ceil((event.start_ms - now) / 1000);
-  const rest = seconds % DAY_S;
-  return (
-    <p role="timer">
-      <span class="muted">{t.untilStart}</span>
-      <br />
-      <span class="big num">
-        {seconds >= DAY_S && `${span(seconds - rest)} · `}
-        <bdi>{clock(rest)}</bdi>
-      </span>
-    </p>
-  );
-}
 
 function Host({ name, isLive }: { name: string; isLive: boolean }) {
   const channel = useLoaded(() => api.channel(name), name).value;
@@ -71,13 +36,6 @@ function Host({ name, isLive }: { name: string; isLive: boolean }) {
       </a>
     </div>
   );
-}
-
-interface Address {
-  name: string;
-  id: string;
-  /** One date of a weekly event. */
-  date: string | undefined;
 }
 
 function Announcement({ event, date, now }: { event: ScheduledEvent; date?: string; now: number }) {
@@ -105,6 +63,11 @@ function Announcement({ event, date, now }: { event: ScheduledEvent; date?: stri
             {t.eventAllDates}
           </a>
         )}
+        <ShareButton
+          path={pagePath(event, date)}
+          embed={`/embed/${event.channel}/event-${event.id}${date ? `?date=${date}` : ''}`}
+          title={event.title}
+        />
       </div>
       <UnreachableNote events={[event]} reminders={reminders} />
       {event.description && (
@@ -117,28 +80,9 @@ function Announcement({ event, date, now }: { event: ScheduledEvent; date?: stri
   );
 }
 
-/** One date of a series, as a single event. null: the series has no such date. */
-async function loadDate(event: ScheduledEvent, date: string): Promise<ScheduledEvent | null> {
-  const list = await api.json<api.EventDateList>(`${apiPath(event)}/dates?from=${date}&limit=1`);
-  const found = list?.dates.find((one) => one.date === date);
-  const single = { weekly: false, until: undefined, cancelled: false, moved: false, holiday: '' };
-  return found ? { ...event, ...single, ...found } : null;
-}
-
 function Content({ name, id, date, schedule }: Address & { schedule: Schedule }) {
-  const now = useNow(schedule);
-  const listed = schedule.events.find((one) => one.id === id);
-  const version = JSON.stringify([listed, schedule.holidays]);
-  const ofDate = useLoaded(async () => (listed && date ? loadDate(listed, date) : null), version);
-  const event = date ? (ofDate.value ?? undefined) : listed;
-  const videos = useVideos(name, id, date);
-  const loadStream = async (isRefresh: boolean) => (await api.stream(name, isRefresh)) ?? null;
-  const { value: stream, failed } = useChannelState(name, loadStream, LIVE_MS);
-  const isLoading = (date && ofDate.value === undefined) || (!videos.items && !videos.problem);
-  const isKnown = !isLoading && (stream !== undefined || failed);
-  const destination =
-    isKnown && destinationOf({ channel: name, event, stream: stream ?? null, videos, now });
-  const title = event?.title ?? videos.items?.[0]?.title;
+  const { now, listed, version, ofDate, event, videos, stream, isLoading, destination, title } =
+    useOccasion({ name, id, date }, schedule);
   useTitle(title);
   useEffect(() => {
     if (destination) go(destination, 'replace');
@@ -173,12 +117,6 @@ function Content({ name, id, date, schedule }: Address & { schedule: Schedule })
       <Host name={name} isLive={Boolean(stream)} />
     </div>
   );
-}
-
-/** Without what may follow a link in a sentence. An impossible date shows the whole series. */
-function dateIn(query: URLSearchParams): string | undefined {
-  const date = /^20\d\d-\d\d-\d\d/.exec(query.get('date') ?? '')?.[0] ?? '';
-  return new Date(date).getUTCDate() === Number(date.slice(-2)) ? date : undefined;
 }
 
 export default function OneEvent({ name, id, query }: Place) {

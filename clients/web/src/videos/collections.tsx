@@ -70,14 +70,19 @@ async function findContinuation({ channel, collection }: Named, watched: string[
   return null;
 }
 
-function PlayButton({ list, ...named }: Named & { list: Paged<Broadcast> }) {
+/** Where the viewer continues. null: at the start. undefined: not known yet. */
+export function useContinuation(named: Named, list: Paged<Broadcast>) {
   const loaded = list.items?.map((video) => video.broadcast) ?? [];
   const watched = positions.value
     .filter((position) => position.channel === named.channel)
     .map((position) => position.broadcast)
     .filter((video, i) => loaded.includes(video) || (list.hasMore && i < LOOKUPS_MAX));
-  const next = useLoaded(() => findContinuation(named, watched), watched.join()).value;
-  const video = next?.video ?? loaded[0];
+  return useLoaded(() => findContinuation(named, watched), watched.join()).value;
+}
+
+function PlayButton({ list, ...named }: Named & { list: Paged<Broadcast> }) {
+  const next = useContinuation(named, list);
+  const video = next?.video ?? list.items?.[0]?.broadcast;
   if (video === undefined || next === undefined) return null;
   return (
     <a class="btn main" href={videoLink(named.channel, video, named.collection)}>

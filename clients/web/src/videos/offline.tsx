@@ -1,11 +1,13 @@
 // What a channel shows while it is not live: its next event, and its latest videos.
+import type { ComponentChildren } from 'preact';
 import { ago } from '../app/format';
 import { useLoaded } from '../app/hooks';
 import type { ScheduledEvent } from '../net/api';
 import { Icon } from '../parts/icon';
 import { Shelf } from '../parts/shelf';
 import { StageMessage } from '../player/stage';
-import { upcoming, useSchedule } from '../schedule/events';
+import { Countdown, useNow } from '../schedule/countdown';
+import { upcoming, useSchedule, type Schedule } from '../schedule/events';
 import { useReminders } from '../schedule/remind';
 import { Cancellations, When } from '../schedule/row';
 import { t } from '../text';
@@ -32,31 +34,22 @@ function TellMeButton({ event, events }: { event: ScheduledEvent; events: Schedu
   );
 }
 
-function NextEvent({
-  events,
-  now,
-  wasLive,
-}: {
-  events: ScheduledEvent[];
-  now: number;
-  wasLive: boolean;
-}) {
-  const event = events.reduce((first, other) => (other.start_ms < first.start_ms ? other : first));
-  // At the end of a stream, the button would make all its viewers ask a node at once.
-  const offersReminder = event.start_ms > now && !wasLive;
+function TimeLeft({ event, schedule }: { event: ScheduledEvent; schedule: Schedule }) {
+  return <Countdown event={event} now={useNow(schedule)} />;
+}
+
+function NextEvent({ event, schedule }: { event: ScheduledEvent; schedule: Schedule }) {
   return (
-    <>
-      <div class="next-event">
-        <strong class="two" dir="auto">
-          {event.title}
-        </strong>
-        <p>
-          <When event={event} />
-        </p>
-        <Cancellations event={event} />
-      </div>
-      {offersReminder ? <TellMeButton event={event} events={events} /> : <p>{t.startsHere}</p>}
-    </>
+    <div class="next-event">
+      <strong class="two" dir="auto">
+        {event.title}
+      </strong>
+      <p>
+        <When event={event} />
+      </p>
+      <Cancellations event={event} />
+      <TimeLeft event={event} schedule={schedule} />
+    </div>
   );
 }
 
@@ -66,20 +59,26 @@ interface StageProps {
   picture?: string;
   /** A stream has ended while this page was open. */
   wasLive: boolean;
+  /** What a frame offers instead of the reminder, which needs a log-in. */
+  offer?: ComponentChildren;
 }
 
-export function OfflineStage({ channel, who, picture, wasLive }: StageProps) {
+export function OfflineStage({ channel, who, picture, wasLive, offer }: StageProps) {
   const lastMs = useLoaded(() => lastLiveMs(channel), channel).value;
   const schedule = useSchedule(channel, true).value;
-  const events = schedule ? upcoming(schedule) : [];
-  const otherwise = <p>{lastMs ? t.lastLive(ago(lastMs)) : t.startsHere}</p>;
+  const events = schedule ? upcoming(schedule).sort((a, b) => a.start_ms - b.start_ms) : [];
+  const [next] = events;
+  const ownOffer = () => {
+    // At the end of a stream, the button would make all its viewers ask a node at once.
+    if (schedule && next && next.start_ms > schedule.now() && !wasLive)
+      return <TellMeButton event={next} events={events} />;
+    return next || !lastMs ? <p>{t.startsHere}</p> : null;
+  };
   return (
     <StageMessage isTall={wasLive || Boolean(picture)} picture={picture} title={t.isOffline(who)}>
-      {schedule && events.length > 0 ? (
-        <NextEvent events={events} now={schedule.now()} wasLive={wasLive} />
-      ) : (
-        otherwise
-      )}
+      {schedule && next && <NextEvent event={next} schedule={schedule} />}
+      {!next && lastMs ? <p>{t.lastLive(ago(lastMs))}</p> : null}
+      {offer ?? ownOffer()}
     </StageMessage>
   );
 }
