@@ -134,9 +134,11 @@ function Mini() {
         <strong class="one" dir="auto">
           {about.title}
         </strong>
-        <span class="one small">
-          <bdi>{about.who}</bdi>
-        </span>
+        {about.who !== about.title && (
+          <span class="one small">
+            <bdi>{about.who}</bdi>
+          </span>
+        )}
       </a>
       {playing && <PlayButton playing={playing} />}
       <button type="button" class="ib" aria-label={t.miniClose} title={t.miniClose} onClick={close}>
