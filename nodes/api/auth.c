@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/text/strbuf.h"
+#include "nodes/api/accounts/session.h"
 #include "nodes/api/idempotency/once.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/reason.h"
@@ -258,7 +259,7 @@ static bool identify(struct api_request *req, const struct pass *credential)
     if (!api_check(req, rc, "log-in")) {
         return false;
     }
-    req->who.since_ms = id.issued_ms;
+    req->who.since_ms = account_has_scope(&id, SESSION_APPROVED) ? 0 : id.issued_ms;
     req->who.session = account_has_scope(&id, ACCOUNT_SESSION);
     memcpy(req->who.user, id.user.name, sizeof(req->who.user));
     account_secret_hash(token, req->who.token);

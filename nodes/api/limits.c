@@ -72,6 +72,15 @@ static const struct {
     [LIMIT_GROUP_CHANGES] = {"group_changes", 240, HOUR_S / 6, NULL,
                              "changes of groups in ten minutes"},
     [LIMIT_TIES] = {"ties", 240, HOUR_S / 6, NULL, "answers to invitations in ten minutes"},
+    [LIMIT_LOGIN_CODES] = {"login_codes", 250, HOUR_S / 60, NULL,
+                           "log-in codes a minute for all visitors"},
+    [LIMIT_LOGIN_CODES_OF_CLIENT] = {"client_login_codes", 30, HOUR_S / 6, NULL,
+                                     "log-in codes in ten minutes for one network address"},
+    [LIMIT_CODE_GUESSES] = {"code_guesses", 20, HOUR_S / 4, NULL,
+                            "requests with a device's code in 15 minutes"},
+    [LIMIT_CODE_GUESSES_OF_CLIENT] = {"client_code_guesses", 100, HOUR_S / 4, NULL,
+                                      "requests with a device's code in 15 minutes from one "
+                                      "network address"},
 };
 
 /* The rates of a user, which only the homes of their subject count. That can double one during a
@@ -239,6 +248,23 @@ bool api_limit_rate(struct api_request *req, enum api_limit limit, const char *s
     return api_await(req, "limit");
 }
 
+bool api_limit_peek(struct api_request *req, enum api_limit limit, const char *subject)
+{
+    char hash[SEAL_HASH_SIZE];
+    Weir__Reservation m = WEIR__RESERVATION__INIT;
+    seal_hash(&req->api->seal, "limit", subject, hash);
+    m.subject = hash;
+    m.kind = message_text(limits[limit].kind);
+    m.item = message_text("new");
+    m.max = limits[limit].max;
+    m.seconds = limits[limit].seconds;
+    int64_t wait_ms = known_wait_ms(req, topic_of(req, limit, hash), &m);
+    if (wait_ms > 0) {
+        refuse(req, limit, m.max, wait_ms);
+    }
+    return !req->answered;
+}
+
 void api_start_limit_client(struct api_request *req, enum api_limit limit)
 {
     char key[17];
@@ -287,6 +313,17 @@ void api_start_limit_release(struct api_request *req, enum api_limit limit, cons
     Weir__Reservation m = WEIR__RESERVATION__INIT;
     m.item = message_text(item);
     reserve(req, limit, subject, m);
+}
+
+bool api_is_too_soon(struct api_request *req, const char *subject, uint64_t pause_ms)
+{
+    char key[KEY_SIZE];
+    (void)snprintf(key, sizeof(key), "%s pause", subject);
+    if (memo_get(&req->api->refusals, key, steady_ms(req), NULL) != NULL) {
+        return true;
+    }
+    memo_put(&req->api->refusals, key, "", steady_ms(req), pause_ms);
+    return false;
 }
 
 void api_limit_endpoint(struct api_request *req)

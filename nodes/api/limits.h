@@ -49,6 +49,10 @@ enum api_limit {
     LIMIT_UPLOADS,
     LIMIT_VIDEO_EDITS,
     LIMIT_BULK_CHANGES,
+    LIMIT_LOGIN_CODES, /* of the whole site */
+    LIMIT_LOGIN_CODES_OF_CLIENT,
+    LIMIT_CODE_GUESSES,
+    LIMIT_CODE_GUESSES_OF_CLIENT,
 };
 
 /* A rate. `subject` is any text; only a keyed hash of it is stored. A repeated `item` counts once;
@@ -57,7 +61,9 @@ bool api_limit_rate(struct api_request *req, enum api_limit limit, const char *s
                     const char *item);
 void api_start_limit_rate(struct api_request *req, enum api_limit limit, const char *subject,
                           const char *item);
-/* The same for the client's address, unless that is this machine: it may be a proxy for
+/* Refuses the request if this node knows that the rate is used up. It takes no place. */
+bool api_limit_peek(struct api_request *req, enum api_limit limit, const char *subject);
+/* api_limit_rate for the client's address, unless that is this machine: it may be a proxy for
  * everybody. */
 bool api_limit_client(struct api_request *req, enum api_limit limit);
 void api_start_limit_client(struct api_request *req, enum api_limit limit);
@@ -67,6 +73,8 @@ bool api_limit_count(struct api_request *req, enum api_limit limit, const char *
 /* For a thing that is deleted. */
 void api_start_limit_release(struct api_request *req, enum api_limit limit, const char *subject,
                              const char *item);
+/* True if this node has let the subject pass within that time. It needs no record and no wait. */
+bool api_is_too_soon(struct api_request *req, const char *subject, uint64_t pause_ms);
 /* The rate that applies to all requests to this endpoint, if it has one. */
 void api_limit_endpoint(struct api_request *req);
 

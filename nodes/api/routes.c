@@ -22,7 +22,7 @@ extern const struct endpoint api_address[], api_artwork[], api_asyncapi[], api_a
     api_unsubscribe[], api_upcoming[], api_uploads[], api_users[], api_views[], api_webhooks[],
     api_whip[];
 
-extern const struct endpoint api_chat_send[], api_chatters[];
+extern const struct endpoint api_chat_send[], api_chatters[], api_code_login[];
 
 const struct endpoint *const api_routes[] = {
     api_site,
@@ -32,6 +32,7 @@ const struct endpoint *const api_routes[] = {
     api_users,
     api_tokens,
     api_session,
+    api_code_login,
     api_signup,
     api_setup,
     api_me,

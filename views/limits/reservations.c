@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "proto/messages.h"
 #include "views/limits/tables.h"
 #include "views/schema/entry.h"
 #include "views/text.h"
@@ -235,4 +236,38 @@ uint64_t reservation_amount(struct views *views, enum view_topic topic, const We
     uint64_t amount = places_get(&b, m, &places) == 0 ? amount_taken(places, now_ms) : 0;
     views_read_end(txn);
     return amount;
+}
+
+static int first_taken(const Weir__Reservations *places, int64_t now_ms,
+                       struct reservation_place *ret_place)
+{
+    for (size_t i = 0; i < places->n_items; i++) {
+        if (places->ends_ms[i] > now_ms) {
+            text_copy(ret_place->item, sizeof(ret_place->item), places->items[i]);
+            ret_place->end_ms = places->ends_ms[i];
+            return 0;
+        }
+    }
+    return WEIR_ENOTFOUND;
+}
+
+int reservation_find(struct views *views, enum view_topic topic, const char *subject,
+                     const char *kind, int64_t now_ms, struct reservation_place *ret_place)
+{
+    struct fold_txn *txn = NULL;
+    Weir__Reservations *places = NULL;
+    Weir__Reservation m = WEIR__RESERVATION__INIT;
+    m.subject = message_text(subject);
+    m.kind = message_text(kind);
+    int rc = views_read_key(views, topic, subject, &txn);
+    if (rc != 0) {
+        return rc;
+    }
+    const struct book b = book_of(txn, topic, now_ms);
+    rc = places_get(&b, &m, &places);
+    if (rc == 0) {
+        rc = first_taken(places, now_ms, ret_place);
+    }
+    views_read_end(txn);
+    return rc;
 }

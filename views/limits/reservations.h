@@ -28,6 +28,14 @@ int64_t reservation_wait_ms(struct views *views, enum view_topic topic, const We
 uint64_t reservation_amount(struct views *views, enum view_topic topic, const Weir__Reservation *m,
                             int64_t now_ms);
 
+struct reservation_place {
+    char item[RESERVATION_WORD_MAX + 1];
+    int64_t end_ms;
+};
+/* The oldest place that is taken at this time. WEIR_ENOTFOUND: none is. */
+int reservation_find(struct views *views, enum view_topic topic, const char *subject,
+                     const char *kind, int64_t now_ms, struct reservation_place *ret_place);
+
 /* For the folds: a verdict, or an error of the store. */
 struct fold_txn;
 int reservation_fold(struct fold_txn *txn, enum view_topic topic, const Weir__Reservation *m,

@@ -45,7 +45,17 @@ import { OnAirBadge } from './studio/badge';
 import { loadTexts, t } from './text';
 import { detectTv } from './tv/mode';
 
-const BARE = new Set(['embed', 'dock', 'alerts', 'login', 'signup', 'join', 'reset', 'verify']);
+const BARE = new Set([
+  'embed',
+  'dock',
+  'alerts',
+  'login',
+  'link',
+  'signup',
+  'join',
+  'reset',
+  'verify',
+]);
 const OFF_SITE = new Set(['embed', 'alerts']);
 const WITH_FOOTER = new Set(['home', 'channels', 'category', 'search', 'account', 'page', 'api']);
 const WITH_SIDE_BAR = new Set(['admin', 'go-live']);

@@ -124,34 +124,6 @@ void session_reply_ended(struct api_request *req, int status, json_t *answer)
     reply_cookies(req, status, answer, "", "");
 }
 
-/* "Firefox, Linux": so that users recognise their devices. The first mark that fits counts, because
- * browsers also name those that they resemble. */
-static void device_name(const struct api_request *req, char ret[ACCOUNT_TOKEN_NAME_MAX + 1])
-{
-    static const char *const browsers[][2] = {
-        {"Edg", "Edge"},      {"OPR/", "Opera"},     {"Firefox/", "Firefox"}, {"FxiOS/", "Firefox"},
-        {"CriOS/", "Chrome"}, {"Chrome/", "Chrome"}, {"Safari/", "Safari"},   {"", ""}};
-    static const char *const systems[][2] = {{"iPhone", "iPhone"},
-                                             {"iPad", "iPad"},
-                                             {"Android", "Android"},
-                                             {"Windows", "Windows"},
-                                             {"Mac OS X", "macOS"},
-                                             {"Linux", "Linux"},
-                                             {"", ""}};
-    const char *agent = api_header(req, "user-agent");
-    unsigned b = 0, s = 0;
-    agent = agent != NULL ? agent : "";
-    while (strstr(agent, browsers[b][0]) == NULL) {
-        b++;
-    }
-    while (strstr(agent, systems[s][0]) == NULL) {
-        s++;
-    }
-    const char *between = browsers[b][1][0] != '\0' && systems[s][1][0] != '\0' ? ", " : "";
-    (void)snprintf(ret, ACCOUNT_TOKEN_NAME_MAX + 1, "%s%s%s", browsers[b][1], between,
-                   systems[s][1]);
-}
-
 /* Returns `answer`. */
 static json_t *add_pass(struct api_request *req, json_t *answer, const char *token,
                         bool replaces_cookie)
@@ -193,20 +165,27 @@ static void refuse_suspended(struct api_request *req, int status)
     }
 }
 
+struct new_session {
+    struct device device;
+    const uint8_t *sso_session; /* its hash; NULL: none */
+    bool is_approved;           /* by another session, in place of the user's credentials */
+};
+
 /* Returns the token, which belongs to the request. NULL: the request is answered. */
-static const char *issue_token(struct api_request *req, const char *sso_session)
+static const char *issue_token(struct api_request *req, struct new_session session)
 {
     char *token = api_alloc(req, ACCOUNT_SECRET_MAX);
     if (token == NULL) {
         return NULL;
     }
-    char *scopes[] = {message_text(ACCOUNT_SESSION)}, name[ACCOUNT_TOKEN_NAME_MAX + 1];
+    char *scopes[] = {message_text(ACCOUNT_SESSION), message_text(SESSION_APPROVED)};
+    char name[ACCOUNT_TOKEN_NAME_MAX + 1];
     Weir__TokenIssue m = WEIR__TOKEN_ISSUE__INIT;
-    device_name(req, name);
+    device_name(session.device, name);
     m.user = req->user.name;
     m.name = name;
     m.scopes = scopes;
-    m.n_scopes = 1;
+    m.n_scopes = session.is_approved ? 2 : 1;
     m.expires_ms = api_now_ms(req) + SESSION_DAYS * (DAY_S * 1000ll);
     req->tolerant = false;
     token_make(req, m.user, token);
@@ -214,8 +193,9 @@ static const char *issue_token(struct api_request *req, const char *sso_session)
         cookie_mark_token(token);
     }
     uint8_t sso_hash[ACCOUNT_HASH_SIZE];
-    if (sso_session[0] != '\0' && views_support(req->views, VIEW_ACCOUNTS, m.user, SSO_RULES)) {
-        sso_session_hash(req->api, sso_session, sso_hash);
+    if (session.sso_session != NULL &&
+        views_support(req->views, VIEW_ACCOUNTS, m.user, SSO_RULES)) {
+        memcpy(sso_hash, session.sso_session, sizeof(sso_hash));
         m.sso_session = (ProtobufCBinaryData){sizeof(sso_hash), sso_hash};
     }
     return token_issue(req, &m, token) ? token : NULL;
@@ -232,7 +212,27 @@ static const char *open_session(struct api_request *req, int status, const char 
         refuse_suspended(req, status);
         return NULL;
     }
-    return issue_token(req, sso_session);
+    uint8_t sso_hash[ACCOUNT_HASH_SIZE];
+    struct new_session session = {.device = device_of_agent(api_header(req, "user-agent"))};
+    if (sso_session[0] != '\0') {
+        sso_session_hash(req->api, sso_session, sso_hash);
+        session.sso_session = sso_hash;
+    }
+    return issue_token(req, session);
+}
+
+/* The SSO provider has said nothing new, so the account's state stays. Its log-out of the approving
+ * session ends the new one too. */
+const char *session_issue_approved(struct api_request *req, const struct account_token *approver,
+                                   struct device device)
+{
+    const uint8_t *sso_session = approver->has_sso_session ? approver->sso_session : NULL;
+    return issue_token(req, (struct new_session){device, sso_session, .is_approved = true});
+}
+
+void session_reply_started(struct api_request *req, const char *token)
+{
+    reply_started(req, 200, NULL, token);
 }
 
 void session_start(struct api_request *req, int status)

@@ -2,11 +2,15 @@
 #ifndef NODES_API_ACCOUNTS_SESSION_H
 #define NODES_API_ACCOUNTS_SESSION_H
 
+#include "nodes/api/accounts/device.h"
 #include "nodes/api/request.h"
 
 #define SESSION_LOGINS_HELP "Attempts to log in. Failed: the fault of this site or its provider."
 
 #define SESSION_DAYS 30
+/* The second scope of a session that another one has approved. It never counts as a recent log-in,
+ * or an old session could make itself a proof (password.h). */
+#define SESSION_APPROVED "approved"
 
 /* Starts a log-in of req->user, and answers with the cookie. Status 303 shows the account. */
 void session_start(struct api_request *req, int status);
@@ -14,6 +18,12 @@ void session_start(struct api_request *req, int status);
  * "". Both belong to the request. */
 void session_start_with(struct api_request *req, int status, json_t *fields,
                         const char *sso_session);
+/* Issues a session of req->user on the word of another one. Returns its token, which belongs to the
+ * request. NULL: the request is answered. */
+const char *session_issue_approved(struct api_request *req, const struct account_token *approver,
+                                   struct device device);
+/* Answers with the cookie of that token. */
+void session_reply_started(struct api_request *req, const char *token);
 /* Answers, and deletes the cookie. */
 void session_reply_ended(struct api_request *req, int status, json_t *answer);
 /* Ends all log-ins of the user. */

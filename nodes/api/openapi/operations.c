@@ -363,6 +363,10 @@ static const struct operation search[] = {
 
 static const struct operation sessions[] = {
     OPERATION("POST", "/api/login", "logIn"),
+    OPERATION("POST", "/api/login/code", "createLoginCode"),
+    OPERATION("POST", "/api/login/code/poll", "pollLoginCode"),
+    OPERATION("POST", "/api/me/login-code/check", "checkLoginCode", .callers = CALLERS_LOGGED_IN),
+    OPERATION("POST", "/api/me/login-code/answer", "answerLoginCode", .callers = CALLERS_LOGGED_IN),
     OPERATION("POST", "/api/signup", "signUp"),
     OPERATION("GET", "/api/oidc/login", "startSsoLogin"),
     OPERATION("GET", "/api/oidc/return", "finishSsoLogin"),

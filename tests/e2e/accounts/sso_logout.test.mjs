@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { constants, createHmac, randomUUID, sign } from 'node:crypto';
 import { after, before, test } from 'node:test';
 import { Cluster, until } from '../lib/cluster.mjs';
+import { approvedBy } from '../lib/code_login.mjs';
 import { Company, makeKey } from './company.mjs';
 
 const EVENT = 'http://schemas.openid.net/event/backchannel-logout';
@@ -64,6 +65,18 @@ test('a log-out ends that session, and leaves the others and the tokens', async 
   await until('the confirmation', () => company.timesConfirmed('ada') > 0);
   await until('the other session', async () => (await phone.status()) === 200);
   assert.equal(await program(), 200);
+});
+
+test("a device that has logged in with a code ends with its approver's session", async () => {
+  const eva = await company.hire(cluster, 'eva_with_tv');
+  const phone = await eva.logInElsewhere();
+  const tv = await approvedBy(phone);
+  await tv.poll();
+  await eva.logOutAtProvider();
+  await until('the confirmation', () => company.timesConfirmed('eva_with_tv') > 0);
+  assert.equal(await tv.status(), 200);
+  await phone.logOutAtProvider();
+  assert.equal(await tv.status(), 401);
 });
 
 test('the log-out of a removed person ends all access before it is answered', async () => {

@@ -47,6 +47,7 @@ export const STATED = [
   [/tip text$/, text('LEDGER_TIP_TEXT_MAX')],
   [/(tip|subscribe) key$/, word(64)],
   [/subs\S* key$/, text('LEDGER_KEY_MAX')],
+  [/ device_code$/, word(64)],
   [/ reference$/, text(120)],
   [/ details$/, text('DETAILS_CHARACTERS_MAX', characters)],
   [/ chat_rules$/, text(1000, characters)],

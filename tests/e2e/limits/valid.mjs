@@ -53,6 +53,14 @@ async function initNumber(s) {
   return /init-(\d+)/.exec((await s.site.ways[0].send({ method: 'GET', path })).text)[1];
 }
 
+/** One for each route, because the trial of the route that makes them uses up the site's rate. */
+function userCode({ site }, use) {
+  const start = () => site.must('POST', '/api/login/code', undefined, {});
+  site.userCodes ??= {};
+  site.userCodes[use] ??= until('a code', async () => (await start()).user_code, 120_000, 1000);
+  return site.userCodes[use];
+}
+
 /** By "METHOD PATH WORD", for the parts of paths and for required members. */
 const VALUES = [
   [/members\/NAME NAME$/, the('member')],
@@ -107,6 +115,9 @@ const VALUES = [
   [/(login|export|\/me\S*) (password|old)$/, the('password')],
   [/ password$/, PASSWORD],
   [/reset\/confirm code$/, the('resetCode')],
+  [/check user_code$/, (s) => userCode(s, 'check')],
+  [/answer user_code$/, (s) => userCode(s, 'answer')],
+  [/ approve$/, false], // any user can repeat a denial
   [/verify code$/, the('mailCode')],
   [/factor\/confirm code$/, the('factorCode')],
   [/factor code$/, the('recoveryCode')],
@@ -178,7 +189,7 @@ const NEEDED = [
     /^(POST|PUT|DELETE) \/api\/(logout|me|me\/(tokens|pass|oidc|password|email|factor|payout))$/,
     'login',
   ],
-  [/^GET \/api\/me\/payout$/, 'login'],
+  [/^GET \/api\/me\/payout$|me\/login-code/, 'login'],
   [/^(GET|DELETE) .*picture$/, 'picture'],
   [/^(GET|DELETE) .*logo(\/wide)?$/, 'logo'],
   [/^(GET|DELETE) .*site\/cover$/, 'cover'],
@@ -197,6 +208,8 @@ const NEEDED = [
 /** The answers of handlers that can refuse even a valid request on this site. */
 export const REFUSALS = [
   [/^POST \/api\/unsubscribe$/, 400], // needs the code of a notification
+  [/login\/code$/, 429], // after 250
+  [/code\/poll$/, 400], // needs a device's secret
   [/oidc\/logout$/, 400], // needs a token of the provider
   [/reports\/anonymous$/, 429], // after 60; the members are checked before
   [/^POST \/whip$/, 400], // the offer reaches its parser, but has no track

@@ -53,6 +53,7 @@ const SCREENS = {
     ['api', '/-/api', '.directory li'],
     ['api-operation', '/-/api/chat/banUser', '.example'],
     ['signup', '/-/signup', '.site-consent'],
+    ['code', '/-/login', '.user-code', press('codeLogIn')],
     ['join', '/-/join', '.note.warn'],
     ['password', '/layla', 'input[type=password]'],
     ['report', '/mara', 'dialog form', report],
@@ -60,6 +61,7 @@ const SCREENS = {
   ],
   teo: [
     ['channel', '/mara', 'img.banner', showAbout],
+    ['link', '/-/link', '[name=user_code]'],
     ['admit-player', '/-/admit-player/mara', '.empty p'],
     ['closed-broadcast', '/sora', '.watch .paywall'],
     ['event', '/mara/event/EVENT', '.note.warn'],

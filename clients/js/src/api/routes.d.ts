@@ -172,6 +172,8 @@ export interface Routes {
   'POST /api/channels/*/webhooks/*/test': [Empty, A.Delivery];
   'POST /api/export': [{ name: string; password: string; code?: string }, A.ExportedAccount];
   'POST /api/login': [{ name: string; password: string; code?: string }, A.LoggedIn];
+  'POST /api/login/code': [Empty, A.LoginCode];
+  'POST /api/login/code/poll': [{ device_code: string }, A.LoggedIn];
   'POST /api/logout': [{ everywhere?: boolean }, object];
   'POST /api/me/email': [{ email: string; password?: string }, A.Email];
   'POST /api/me/factor': [{ password?: string }, A.FactorSecret];
@@ -182,6 +184,8 @@ export interface Routes {
     A.Invitation];
   'POST /api/me/groups/*/members': [Blob, A.ChangedGroup];
   'POST /api/me/guest-list': [Blob, A.GuestList];
+  'POST /api/me/login-code/answer': [{ user_code: string; approve: boolean }, A.LoginAnswer];
+  'POST /api/me/login-code/check': [{ user_code: string }, A.LoginRequest];
   'POST /api/me/memberships': [{ invitation: string }, A.Joined];
   'POST /api/me/oidc': [{ password?: string }, A.Redirect];
   'POST /api/me/pass': [Empty, A.Pass];

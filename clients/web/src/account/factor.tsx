@@ -1,40 +1,18 @@
 // Setting up the second factor, and its recovery codes.
 import { useState } from 'preact/hooks';
-import { encode } from 'uqr';
 import { loadMe } from '../app/session';
 import type { Factor, FactorSecret, Me } from '../net/api';
 import { Dialog } from '../parts/dialog';
 import { copy, CopyField, Field } from '../parts/field';
 import { Form } from '../parts/form';
 import { Icon } from '../parts/icon';
+import { QrCode } from '../parts/qr_code';
 import { t } from '../text';
 import { Proof } from './proof';
-
-const QUIET_ZONE = 4;
 
 interface Props {
   user: Me;
   close(): void;
-}
-
-/** Black on white in both themes: some apps read nothing else. */
-function QrCode({ text }: { text: string }) {
-  const { size, data } = encode(text, { border: QUIET_ZONE, ecc: 'M' });
-  const squares = data.flatMap((row, y) =>
-    row.map((isDark, x) => (isDark ? `M${x} ${y}h1v1h-1z` : '')),
-  );
-  return (
-    <svg
-      class="qr"
-      viewBox={`0 0 ${size} ${size}`}
-      role="img"
-      aria-label={t.scanCode}
-      shape-rendering="crispEdges"
-    >
-      <rect width={size} height={size} fill="#fff" />
-      <path d={squares.join('')} fill="#000" />
-    </svg>
-  );
 }
 
 function RecoveryList({ codes, close }: { codes: string[]; close(): void }) {
@@ -79,7 +57,7 @@ export function NewFactor({ user, close }: Props) {
       {made && !codes && (
         <>
           <p>{t.factorText}</p>
-          <QrCode text={made.url} />
+          <QrCode label={t.scanCode} text={made.url} />
           <CopyField label={t.secret} value={made.secret} />
           <p>
             <a href={made.url}>{t.openApp}</a>

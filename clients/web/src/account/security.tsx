@@ -153,6 +153,10 @@ export function Security({ user }: { user: Me }) {
               )}
             </li>
           ))}
+          <li>
+            <Icon name="screen" />
+            <a href="/-/link">{t.linkTitle}</a>
+          </li>
         </ul>
       </div>
       {isOpen === 'factor' && <NewFactor user={user} close={() => open(undefined)} />}

@@ -14,6 +14,7 @@ const PATIENCE = { tries: 7, unansweredTries: 3, waitMs: 0 };
 /** These set or need a cookie of the page's own address. */
 const WITH_COOKIES = new Set([
   '/api/login',
+  '/api/login/code/poll',
   '/api/signup',
   '/api/logout',
   '/api/me/oidc',

@@ -46,6 +46,7 @@ const SAME_TEXT: Record<string, string> = {
   order: 'fenced',
   other_provider: 'refund_refused',
   rate: 'rate_limited',
+  slow_down: 'rate_limited',
   stopping: 'busy',
   targets_max: 'limit',
   tier: 'malformed',

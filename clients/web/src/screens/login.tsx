@@ -1,15 +1,22 @@
-import { useState } from 'preact/hooks';
+import { useLayoutEffect, useState } from 'preact/hooks';
 import { SuspendedExport } from '../account/suspended_export';
 import { useLoaded, useTitle } from '../app/hooks';
 import { go, type Place } from '../app/router';
 import { hasSsoEnded, loggedIn, me } from '../app/session';
 import { keepWish, readWish } from '../app/wish';
-import { site } from '../net/api';
+import { site, type LoggedIn } from '../net/api';
 import { Field, PasswordField } from '../parts/field';
 import { Form } from '../parts/form';
 import { Icon } from '../parts/icon';
+import { later } from '../parts/later';
 import { Quay } from '../parts/quay';
 import { t } from '../text';
+import { isTv } from '../tv/mode';
+
+const ShowCode = later(
+  async () => (await import('../login_code/show_code')).ShowCode,
+  () => <p class="muted">{t.wait}</p>,
+);
 
 /** Where to go afterwards: an address of this site, never one of another. */
 export function nextPage(query: URLSearchParams, otherwise: string): string {
@@ -17,8 +24,35 @@ export function nextPage(query: URLSearchParams, otherwise: string): string {
   return /^\/(?![/\\])/.test(to) ? to : otherwise;
 }
 
-export default function Login({ query }: Place) {
-  useTitle(t.logIn);
+interface Props {
+  query: URLSearchParams;
+  /** Changes to the other way of logging in. */
+  change: () => void;
+}
+
+/** The visitor is on the way to approving another device's code. A second code would confuse. */
+function approvesCode(query: URLSearchParams): boolean {
+  return nextPage(query, '').startsWith('/-/link');
+}
+
+function enter(answer: LoggedIn, query: URLSearchParams): void {
+  const next = nextPage(query, isTv.peek() ? '/' : '/-/account');
+  // On a TV, Back would otherwise lead to a new code.
+  void loggedIn(answer).then(() => go(next, isTv.peek() ? 'replace' : 'push'));
+}
+
+function WithCode({ query, change }: Props) {
+  return (
+    <Quay title={t.codeLogIn}>
+      <ShowCode done={(answer) => enter(answer, query)} />
+      <button type="button" class="btn full" onClick={change}>
+        {t.codeOtherWays}
+      </button>
+    </Quay>
+  );
+}
+
+function WithCredentials({ query, change }: Props) {
   const [needsCode, askCode] = useState(false);
   const [isSuspended, noteSuspension] = useState(query.get('problem') === 'suspended');
   const known = useLoaded(site, 'site').value;
@@ -64,7 +98,7 @@ export default function Login({ query }: Place) {
         button={t.logIn}
         failed={failed}
         isDisposable
-        done={(answer) => void loggedIn(answer).then(() => go(nextPage(query, '/-/account')))}
+        done={(answer) => enter(answer, query)}
       >
         <Field
           label={t.nameOrEmail}
@@ -94,6 +128,11 @@ export default function Login({ query }: Place) {
       </Form>
       {isSuspended && <SuspendedExport />}
       {!known?.sso_managed && providerButton}
+      {!approvesCode(query) && (
+        <button type="button" class="btn full" onClick={change}>
+          {t.codeLogIn}
+        </button>
+      )}
       <p class="row wrap">
         {known?.signup !== 'closed' && (
           <a href={`/-/signup${location.search}`}>{t.createAccount}</a>
@@ -102,4 +141,16 @@ export default function Login({ query }: Place) {
       </p>
     </Quay>
   );
+}
+
+export default function Login({ query }: Place) {
+  useTitle(t.logIn);
+  const [chosen, choose] = useState<'code' | 'credentials'>();
+  const prefersCode = isTv.value && !query.has('problem') && !approvesCode(query);
+  useLayoutEffect(() => {
+    if (chosen === 'credentials') document.querySelector<HTMLElement>('#main [autofocus]')?.focus();
+  }, [chosen]);
+  if (chosen === 'code' || (chosen === undefined && prefersCode))
+    return <WithCode query={query} change={() => choose('credentials')} />;
+  return <WithCredentials query={query} change={() => choose('code')} />;
 }
