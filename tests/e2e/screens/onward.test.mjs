@@ -46,6 +46,12 @@ test('a raid counts down over the picture, and leaves those who are behind', asy
     await rewound.keyboard.press('j');
     return rewound.getByText('Chat replay').isVisible();
   });
+  const frame = await openAs(t, browser, node, undefined, '/healthz');
+  const joined = frame
+    .waitForEvent('websocket', (socket) => socket.url().includes('/chat'))
+    .then((socket) => socket.waitForEvent('framereceived', (e) => /"joined"/.test(e.payload)));
+  await frame.goto(`${node.http}/embed/mara`);
+  await joined;
   const phone = await watch(t, '/mara/about', PHONE);
   const full = await watch(t, '/mara');
   await pressOn(full.locator('.player'), 'f');
@@ -63,7 +69,8 @@ test('a raid counts down over the picture, and leaves those who are behind', asy
   await rewound.getByRole('alert').getByText('mara is raiding friend').waitFor();
   assert.equal(await rewound.getByRole('timer').count(), 0);
   await inspect(rewound, 'raid');
-  assert.deepEqual([rewound, phone].map(pathOf), ['/mara', '/mara/about']);
+  await frame.locator('.stage a[href="/friend"][target=_blank]').waitFor();
+  assert.deepEqual([rewound, phone, frame].map(pathOf), ['/mara', '/mara/about', '/embed/mara']);
   await rewound.getByRole('link', { name: 'Go to friend' }).click();
   await rewound.waitForURL('**/friend');
 });

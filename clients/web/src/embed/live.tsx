@@ -6,7 +6,7 @@ import * as api from '../net/api';
 import { channelLabel } from '../parts/channel_identity';
 import { Icon } from '../parts/icon';
 import { LiveStage } from '../player/stage';
-import { StageMessage } from '../player/stage_frame';
+import { OverStage, StageMessage } from '../player/stage_frame';
 import { useWatched } from '../player/watched';
 import { t } from '../text';
 import { OfflineStage } from '../videos/offline';
@@ -14,6 +14,7 @@ import { hasEnded, videosPath } from '../videos/requests';
 import { Frame, LeaveButton, Poster, type Framed } from './frame';
 import { leaveVideo, playVideo } from './moves';
 import { isMutedBy } from './options';
+import { useFramedRaid } from './raid';
 import { isStarted } from './start';
 import { Loading, VideoFrame } from './video';
 
@@ -59,6 +60,7 @@ function Live({ name, channel, query, stream, failed }: LiveProps) {
   const who = channelLabel(name, facts);
   const page = `/${channel?.address ?? name}`;
   const isPlaying = watched?.stream.ready === true && isStarted.value;
+  const raid = useFramedRaid(name, who, isPlaying && channel?.settings.chat_off !== true);
   const stage = () => {
     if (isPlaying) {
       return (
@@ -88,7 +90,7 @@ function Live({ name, channel, query, stream, failed }: LiveProps) {
   };
   return (
     <Frame name={name} channel={facts} page={page} isPlaying={isPlaying}>
-      {stage()}
+      <OverStage.Provider value={raid}>{stage()}</OverStage.Provider>
     </Frame>
   );
 }

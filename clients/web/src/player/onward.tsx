@@ -9,7 +9,11 @@ const TICK_MS = 250;
 const WARNED_MS = 3000;
 
 interface Props {
+  /** Tells this countdown from earlier ones. */
+  id: string;
   to: string;
+  /** The link opens a new tab. */
+  opensTab?: boolean;
   /** What is happening. Screen readers hear it once. */
   text: string;
   /** The name of the link that leads there at once. */
@@ -37,6 +41,9 @@ function isInSight(element: HTMLElement): boolean {
   return !document.hidden && height > 0 && top >= 0 && bottom <= innerHeight;
 }
 
+/** A stage draws its notice anew when its stream ends, which often happens during a raid. */
+const warned = { key: '', ms: 0 };
+
 export function Onward(props: Props) {
   const { to, text, goText, stay, leaving } = props;
   const element = useRef<HTMLDivElement>(null);
@@ -45,15 +52,16 @@ export function Onward(props: Props) {
   const [seconds, showSeconds] = useState(props.mayMove() ? props.secondsLeft() : 0);
   const [isHeard, announce] = useState(false); // a live region must exist before its text
   useEffect(() => {
-    let warnedMs = 0;
+    if (warned.key !== props.id) Object.assign(warned, { key: props.id, ms: 0 });
     const timer = setInterval(() => {
       const { secondsLeft, mayMove, movesUnseen } = latest.current;
       const left = secondsLeft();
-      if (isInSight(element.current!)) warnedMs += TICK_MS;
+      if (isInSight(element.current!)) warned.ms += TICK_MS;
       showSeconds(mayMove() ? left : 0);
       if (left > 0) return;
       clearInterval(timer);
-      const isWarned = warnedMs >= WARNED_MS || (movesUnseen && document.hidden);
+      const isWarned = warned.ms >= WARNED_MS || (movesUnseen && document.hidden);
+      warned.ms = 0;
       if (!isWarned || !mayMove() || isBusy()) return;
       leaving?.();
       go(to);
@@ -70,7 +78,12 @@ export function Onward(props: Props) {
           {t.onwardIn(Math.ceil(seconds))}
         </strong>
       )}
-      <a class="btn main" href={to} onClick={leaving}>
+      <a
+        class="btn main"
+        href={to}
+        target={props.opensTab ? '_blank' : undefined}
+        onClick={leaving}
+      >
         {goText}
       </a>
       <button type="button" class="btn" onClick={stay}>

@@ -23,6 +23,7 @@ export function Raid({ room, who, timeline }: Props) {
   return (
     <Onward
       key={raid.time}
+      id={`raid ${raid.time}`}
       to={`/${raid.channel}`}
       text={t.raidsTo(who, raid.channel)}
       goText={t.raidGo(raid.channel)}

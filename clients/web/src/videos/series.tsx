@@ -38,6 +38,7 @@ export function useUpNext(channel: string, place: CollectionPlace | undefined) {
   }, [movesAt]);
   const notice = next && movesAt !== undefined && (
     <Onward
+      id={`next ${movesAt}`}
       to={videoLink(channel, next.broadcast, place?.collection)}
       text={t.upNext(next.title)}
       goText={t.playNow}
