@@ -43,7 +43,7 @@ import { askTime } from './net/site_server';
 import { forgetRefusals } from './net/tickets';
 import { OnAirBadge } from './studio/badge';
 import { loadTexts, t } from './text';
-import { detectTv } from './tv/mode';
+import { startSteering } from './tv/start';
 
 const BARE = new Set([
   'embed',
@@ -159,6 +159,8 @@ function start(): void {
   void loadMe();
 }
 
-detectTv();
 // public/early.js has asked for the texts before this script arrived.
-void loadTexts(document.documentElement.lang).then(start, reportFailedStart);
+void Promise.all([loadTexts(document.documentElement.lang), startSteering()]).then(
+  start,
+  reportFailedStart,
+);

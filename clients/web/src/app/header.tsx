@@ -6,6 +6,8 @@ import { Menu } from '../parts/menu';
 import { WithOpenReports } from '../parts/open_reports';
 import { Pebble } from '../parts/pebble';
 import { LANGUAGES, changeLanguage, t } from '../text';
+import { chooseTv, isTv } from '../tv/mode';
+import { guess } from '../tv/steering';
 import { isOff } from './features';
 import { ago } from './format';
 import { ModeratedInMenu } from './moderated';
@@ -49,6 +51,10 @@ function Settings() {
       <button type="button" onClick={changeTheme}>
         <Icon name="sun" />
         {t.theme}
+      </button>
+      <button type="button" onClick={() => chooseTv(!isTv.value)}>
+        <Icon name="screen" />
+        {isTv.value ? t.tvModeLeave : t.tvMode}
       </button>
       <span class="languages" role="group" aria-label={t.language}>
         {Object.entries(LANGUAGES).map(([code, name]) => (
@@ -131,6 +137,7 @@ function OwnMenu() {
 
 export function Header() {
   const path = new URL(address.value).pathname;
+  const offersStreaming = mayStream() && !isTv.value;
   const current = (to: string) => (path === to ? 'page' : undefined);
   return (
     <>
@@ -153,14 +160,20 @@ export function Header() {
           <a href="/-/channels" aria-current={current('/-/channels')}>
             {t.channels}
           </a>
-          {mayStream() && (
+          {offersStreaming && (
             <a href="/-/go-live" aria-current={current('/-/go-live')}>
               {t.goLive}
             </a>
           )}
-          {mayStream() && !isOff('uploads') && <a href={uploadPath()}>{t.uploadLink}</a>}
+          {offersStreaming && !isOff('uploads') && <a href={uploadPath()}>{t.uploadLink}</a>}
         </nav>
         <SearchBox />
+        {guess.value !== 'none' && !isTv.value && (
+          <button type="button" class="btn" onClick={() => chooseTv(true)}>
+            <Icon name="screen" />
+            {t.tvMode}
+          </button>
+        )}
         {me.value && <Bell />}
         {me.value && <OwnMenu />}
         {me.value === null && (

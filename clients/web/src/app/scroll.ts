@@ -12,7 +12,8 @@ export function takeOverScrolling(): void {
   history.scrollRestoration = 'manual';
   addEventListener('pageshow', () => (history.scrollRestoration = 'manual'));
   addEventListener('pagehide', () => (history.scrollRestoration = 'auto'));
-  for (const name of USER_EVENTS) addEventListener(name, stopRestoring, { passive: true });
+  for (const name of USER_EVENTS)
+    addEventListener(name, stopRestoring, { passive: true, capture: true });
 }
 
 export function keepScroll(): void {

@@ -31,13 +31,15 @@ export function SearchBox() {
   const key = (e: KeyboardEvent) => {
     const all = [...form.current!.querySelectorAll<HTMLElement>('input, .menu a')];
     const step = { ArrowDown: 1, ArrowUp: -1 }[e.key];
-    if (e.key === 'Escape') close();
-    else if (step !== undefined) {
-      e.preventDefault();
-      all[
-        (all.indexOf(document.activeElement as HTMLElement) + step + all.length) % all.length
-      ]?.focus();
-    }
+    if (all.length === 1) return; // without suggestions, the keys are the browser's
+    if (e.key === 'Escape') {
+      all[0]!.focus();
+      close();
+    } else if (step !== undefined) {
+      const at = all.indexOf(document.activeElement as HTMLElement);
+      all[(at + step + all.length) % all.length]?.focus();
+    } else return;
+    e.preventDefault();
   };
   const isFound =
     found &&
@@ -70,7 +72,10 @@ export function SearchBox() {
         enterkeyhint="search"
         maxLength={100}
         value={text}
-        onInput={(e) => type(e.currentTarget.value)}
+        onInput={(e) => {
+          type(e.currentTarget.value);
+          open(true);
+        }}
       />
       {isOpen && isFound && (
         <div class="menu" onMouseDown={(e) => e.preventDefault()} onClick={close}>

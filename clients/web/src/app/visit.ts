@@ -23,6 +23,9 @@ export function pushVisit(url: string): void {
   history.pushState({ position }, '', url);
 }
 
+/** Whether Back stays on this site. */
+export const hasEarlierVisit = () => position > 0;
+
 export function replaceVisit(url: string): void {
   history.replaceState({ position }, '', url);
 }

@@ -372,8 +372,10 @@ export class Lines {
       Escape: () => (target === line ? undefined : line),
     };
     if (!(e.key in to) || (e.key === 'Enter' && target !== line)) return;
+    const next = to[e.key]!();
+    if (!next) return; // the key may lead out of the chat
     e.preventDefault();
     e.stopPropagation();
-    to[e.key]!()?.focus();
+    next.focus();
   }
 }

@@ -22,6 +22,14 @@ function middleOf(element: Element): number {
   return (left + right) / 2;
 }
 
+/** The arrows across the list are left to the browser, which may move the focus with them. */
+function stepsOf(list: Element): Record<string, number> {
+  const { display, direction } = getComputedStyle(list);
+  if (display === 'grid') return { ArrowDown: 1, ArrowUp: -1 };
+  const right = direction === 'rtl' ? -1 : 1;
+  return { ArrowRight: right, ArrowLeft: -right };
+}
+
 export function Tabs({ label, tabs, chosen, choose }: Props) {
   const base = useId();
   const list = useRef<HTMLDivElement>(null);
@@ -37,20 +45,14 @@ export function Tabs({ label, tabs, chosen, choose }: Props) {
     if (id === chosen || mayLeave(document.getElementById(`${base}-panel`))) choose(id);
   };
   const key = (e: KeyboardEvent) => {
-    const step = { ArrowRight: 1, ArrowDown: 1, ArrowLeft: -1, ArrowUp: -1 }[e.key];
+    const all = [...list.current!.querySelectorAll<HTMLElement>('[role=tab]')].filter(
+      (b) => b.offsetParent !== null,
+    );
+    const step = stepsOf(list.current!)[e.key];
     if (step === undefined) return;
     e.preventDefault();
-    const all = [
-      ...(e.currentTarget as Element).querySelectorAll<HTMLElement>('[role=tab]'),
-    ].filter((b) => b.offsetParent !== null);
-    const isForward =
-      getComputedStyle(e.currentTarget as Element).direction === 'rtl' && e.key.match(/Left|Right/)
-        ? -step
-        : step;
-    const next =
-      all[
-        (all.indexOf(document.activeElement as HTMLElement) + isForward + all.length) % all.length
-      ];
+    const at = all.indexOf(document.activeElement as HTMLElement);
+    const next = all[(at + step + all.length) % all.length];
     next?.focus();
     next?.click();
   };

@@ -43,6 +43,13 @@ export function keyOf({ key, code }: Pick<KeyboardEvent, 'key' | 'code'>): strin
   return /^Key([A-Z])$/.exec(code)?.[1]?.toLowerCase() ?? key;
 }
 
+/** At its limit, the volume leaves the arrow to the browser, which may move the focus with it. */
+function isAtLimit(action: Action, at: Element): boolean {
+  const video = at.closest('.player')?.querySelector('video');
+  const volume = video?.muted ? 0 : video?.volume;
+  return (action === 'louder' && volume === 1) || (action === 'softer' && volume === 0);
+}
+
 /** What `e` asks of the player, or nothing. A key that is held down toggles once. */
 export function shortcut(e: KeyboardEvent): Action | undefined {
   const at = e.target instanceof Element ? e.target : document.body;
@@ -58,6 +65,6 @@ export function shortcut(e: KeyboardEvent): Action | undefined {
   }
   const action = KEYS[key];
   if (action === undefined) return undefined;
-  e.preventDefault();
+  if (e.repeat || !isAtLimit(action, at)) e.preventDefault();
   return e.repeat && !REPEATING.includes(action) ? undefined : action;
 }

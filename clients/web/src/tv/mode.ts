@@ -1,10 +1,10 @@
-// Whether the page is steered with a remote control. The rest of tv/ is loaded only then.
+// Whether the page is steered with a remote control. start.ts loads the code for that.
 import { signal } from '@preact/signals';
 import { recall, remember } from '../app/store';
 
-// Tizen and webOS also run on watches and phones, so their TVs are known by "TV" and "Web0S".
+// Tizen also runs on watches and phones, so its TVs are known by "TV". LG writes "Web0S".
 const TV_AGENTS = [
-  /(\b|_)(Smart|Hbb|Google|Android|Apple|Net|Opera|Fire|Inet|Philips)?[ -]?TV(\b|_)/i,
+  /(\b|_)(Smart|Hbb|Google|Android|Apple|Net|Opera|Fire|Philips)?TV(\b|_)/i,
   /Web0S|NetCast|BRAVIA|VIDAA|Viera|AQUOS ?Browser|Roku|CrKey|TitanOS|MiBOX|MiTV/i,
   /\bAFT[A-Z0-9]+\b|Chromecast|SHIELD Android|Xbox|PlayStation|Nintendo/,
 ];
