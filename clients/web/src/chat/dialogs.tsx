@@ -14,6 +14,7 @@ const Many = later(
   Loading,
 );
 const Preferences = later(async () => (await import('./dialogs/preferences')).Preferences, Loading);
+const RaidQuestion = later(async () => (await import('./raid/question')).RaidQuestion, Loading);
 const Tools = later(
   async () => (await withTexts('tools', import('./dialogs/tools'))).Tools,
   Loading,
@@ -28,6 +29,21 @@ interface Props extends InRoom {
   hasCards: boolean;
 }
 
+function TypedRaid({ room, doubt, raid }: InRoom & { doubt: string; raid(): void }) {
+  const close = () => {
+    room.raidQuestion.value = undefined;
+  };
+  const accept = () => {
+    close();
+    raid();
+  };
+  return (
+    <Dialog title={t.raid} close={close}>
+      <RaidQuestion doubt={doubt} raid={accept} cancel={close} />
+    </Dialog>
+  );
+}
+
 export function Dialogs(props: Props) {
   const { room } = props;
   const [card, open] = [room.card.value, room.dialog.value];
@@ -38,6 +54,7 @@ export function Dialogs(props: Props) {
     close();
     props.insert(text);
   };
+  if (room.raidQuestion.value) return <TypedRaid room={room} {...room.raidQuestion.value} />;
   if (card && !props.hasCards)
     return (
       <Dialog

@@ -26,6 +26,10 @@ export class RoomState {
   readonly contests = signal<Partial<Record<Contest['type'], Contest>>>({});
   readonly emotes = signal<Emote[]>([]);
   readonly raid = signal<{ channel: string; time: number } | undefined>(undefined);
+  /** Why the owner is asked before a raid that was typed as a command. */
+  readonly raidQuestion = signal<{ doubt: string; raid(): void } | undefined>(undefined);
+  /** The event that arrived last, also from the history. */
+  readonly newest = signal<RoomEvent | undefined>(undefined);
   readonly sampledAt = signal(0);
   /** Grows when moderators' lists must be loaded again. */
   readonly revision = signal(0);
@@ -91,6 +95,7 @@ export class RoomState {
 
   /** `isNew`: it happened after the room was first joined. */
   event(e: RoomEvent, isNew: boolean): void {
+    this.newest.value = e;
     if (e.type === 'message') {
       this.names.delete(e.user);
       if (this.names.add(e.user).size > NAMES_KEPT)

@@ -36,7 +36,8 @@ function ListedCategory({ listed, present }: { listed: string[]; present: string
   );
 }
 
-export function About({ channel }: { channel: Channel }) {
+/** With `saved`, it is the content of a dialog. */
+export function About({ channel, saved }: { channel: Channel; saved?: () => void }) {
   const id = useId();
   const live = useLoaded(categories, 'categories').value ?? [];
   const policy = useLoaded(site, 'site').value;
@@ -51,15 +52,18 @@ export function About({ channel }: { channel: Channel }) {
     tags: tagsOf(String(v.tags ?? '')),
   });
   return (
-    <div class="box stack">
-      <h2>{t.whatItIs}</h2>
+    <div class="box stack about-broadcast">
+      {!saved && <h2>{t.whatItIs}</h2>}
       <TitleNote channel={channel.name} />
       <Form
         path={`/api/channels/${channel.name}`}
         button={t.save}
         isPatch
         prepare={prepare}
-        done={() => toast(t.savedForAll)}
+        done={() => {
+          toast(t.savedForAll);
+          saved?.();
+        }}
       >
         <Field
           label={t.title}

@@ -66,6 +66,22 @@ export function EncoderNote({
   return refusal && !repeatsRecordingNote ? <Refusal {...refusal} /> : null;
 }
 
+function Advice({ code, level, value = 0 }: NonNullable<StreamHealth['advice']>[number]) {
+  const isGood = level === 'good';
+  const text = isGood ? t.adviceGood[code] : t.adviceBad[code]?.((value ?? 0).toFixed(1));
+  const alarm = level === 'warn' ? 'warm' : 'bad';
+  if (!text) return null;
+  return (
+    <li>
+      <Icon name={isGood ? 'check' : 'warn'} class={isGood ? 'good' : alarm} />
+      <div class="grow">
+        <strong>{text}</strong>
+        {!isGood && <p class="muted small">{t.adviceFix[code]}</p>}
+      </div>
+    </li>
+  );
+}
+
 export function Health({ measured }: { measured: StreamHealth }) {
   const { video, bitrate = 0, advice = [], encoder, source, backup_ready: hasBackup } = measured;
   if (source === 'placeholder')
@@ -76,12 +92,12 @@ export function Health({ measured }: { measured: StreamHealth }) {
       </p>
     );
   if (source === 'rerun') return <p class="note">{t.rerunOnAir}</p>;
-  const order = { bad: 0, warn: 1, good: 2 };
-  const sorted = [...advice].sort((a, b) => order[a.level] - order[b.level]);
-  const n = advice.filter((a) => a.level !== 'good').length;
+  const at = (level: string) => advice.filter((a) => a.level === level);
+  const flaws = [...at('bad'), ...at('warn')];
+  const passed = at('good');
   return (
     <div class="box stack">
-      <h2>{n === 0 ? t.streamFine : t.streamAdvice(n)}</h2>
+      <h2>{flaws.length === 0 ? t.streamFine : t.streamAdvice(flaws.length)}</h2>
       {source === 'backup' && (
         <p class="note warn">
           <Icon name="warn" />
@@ -89,32 +105,29 @@ export function Health({ measured }: { measured: StreamHealth }) {
         </p>
       )}
       {source === 'pull' && <p class="note">{t.pulledSourceOnAir}</p>}
-      <ul class="list">
-        {hasBackup && (
-          <li>
-            <Icon name="check" class="good" />
-            <strong class="grow">{t.backupReady}</strong>
-          </li>
-        )}
-        {sorted.map((a) => {
-          const isGood = a.level === 'good';
-          const text = isGood
-            ? t.adviceGood[a.code]
-            : t.adviceBad[a.code]?.((a.value ?? 0).toFixed(1));
-          const alarm = a.level === 'warn' ? 'warm' : 'bad';
-          return (
-            text && (
-              <li key={a.code}>
-                <Icon name={isGood ? 'check' : 'warn'} class={isGood ? 'good' : alarm} />
-                <div class="grow">
-                  <strong>{text}</strong>
-                  {!isGood && <p class="muted small">{t.adviceFix[a.code]}</p>}
-                </div>
-              </li>
-            )
-          );
-        })}
-      </ul>
+      {(hasBackup || flaws.length > 0) && (
+        <ul class="list">
+          {hasBackup && (
+            <li>
+              <Icon name="check" class="good" />
+              <strong class="grow">{t.backupReady}</strong>
+            </li>
+          )}
+          {flaws.map((a) => (
+            <Advice key={a.code} {...a} />
+          ))}
+        </ul>
+      )}
+      {passed.length > 0 && (
+        <details>
+          <summary>{t.checksPassed(passed.length)}</summary>
+          <ul class="list">
+            {passed.map((a) => (
+              <Advice key={a.code} {...a} />
+            ))}
+          </ul>
+        </details>
+      )}
       <p class="muted small num" dir="ltr">
         {video &&
           `${video.width}×${video.height}, ${Math.round(video.frame_rate)}/s, ${video.codec}, `}

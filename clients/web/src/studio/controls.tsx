@@ -116,57 +116,61 @@ export function Controls({ open, channel }: Props & { channel: string }) {
   camera.current = open.settingsOf('camera') ?? (isAsking.value ? camera.current : undefined);
   return (
     <>
-      <div class="row">
-        <button
-          type="button"
-          class={isMuted ? 'btn danger' : 'btn'}
-          disabled={!open.streams.value.microphone}
-          onClick={() => open.mute(!isMuted)}
-        >
-          <Icon name={isMuted ? 'micOff' : 'mic'} />
-          {isMuted ? t.studioUnmute : t.studioMute}
-        </button>
-        <Meter open={open} />
-        {camera.current?.facingMode && cameras.length > 1 && (
+      <div class="stack studio-run">
+        <div class="row">
           <button
             type="button"
-            class="ib"
-            aria-label={t.studioFlip}
-            title={t.studioFlip}
-            onClick={() => void adjust(() => open.flipCamera())}
+            class={isMuted ? 'btn danger' : 'btn'}
+            disabled={!open.streams.value.microphone}
+            onClick={() => open.mute(!isMuted)}
           >
-            <Icon name="flip" />
+            <Icon name={isMuted ? 'micOff' : 'mic'} />
+            {isMuted ? t.studioUnmute : t.studioMute}
           </button>
-        )}
+          <Meter open={open} />
+          {camera.current?.facingMode && cameras.length > 1 && (
+            <button
+              type="button"
+              class="ib"
+              aria-label={t.studioFlip}
+              title={t.studioFlip}
+              onClick={() => void adjust(() => open.flipCamera())}
+            >
+              <Icon name="flip" />
+            </button>
+          )}
+        </div>
+        <LiveAudienceNote channel={channel} />
+        <div class="row wrap actions">
+          <MainButton channel={channel} />
+          {isOff && (
+            <button type="button" class="btn" onClick={closeDevices}>
+              {t.close}
+            </button>
+          )}
+        </div>
       </div>
-      <LiveAudienceNote channel={channel} />
-      <div class="row wrap actions">
-        <MainButton channel={channel} />
-        {isOff && (
-          <button type="button" class="btn" onClick={closeDevices}>
-            {t.close}
-          </button>
-        )}
+      <div class="stack studio-devices">
+        <div class="cols">
+          {camera.current && <Device open={open} kind="camera" />}
+          <Device open={open} kind="microphone" />
+          <Choice
+            label={t.quality}
+            value={String(open.scene.lines)}
+            disabled={!isOff}
+            options={QUALITIES.map((lines) => [String(lines), `${lines}p`])}
+            change={(lines) => open.setQuality(Number(lines))}
+          />
+        </div>
+        <Switch
+          isOn={open.isMusic.value}
+          isBusy={isAsking.value}
+          change={(isOn) => void adjust(() => open.setMusic(isOn))}
+        >
+          {t.studioMusic}
+        </Switch>
+        <p class="muted small">{t.studioMusicHint}</p>
       </div>
-      <div class="cols">
-        {camera.current && <Device open={open} kind="camera" />}
-        <Device open={open} kind="microphone" />
-        <Choice
-          label={t.quality}
-          value={String(open.scene.lines)}
-          disabled={!isOff}
-          options={QUALITIES.map((lines) => [String(lines), `${lines}p`])}
-          change={(lines) => open.setQuality(Number(lines))}
-        />
-      </div>
-      <Switch
-        isOn={open.isMusic.value}
-        isBusy={isAsking.value}
-        change={(isOn) => void adjust(() => open.setMusic(isOn))}
-      >
-        {t.studioMusic}
-      </Switch>
-      <p class="muted small">{t.studioMusicHint}</p>
     </>
   );
 }

@@ -1,96 +1,71 @@
-// The moderators' tools.
-import { span } from '../../app/format';
-import { Field, TextField } from '../../parts/field';
-import { CustomForm, type Values } from '../../parts/form';
+// The moderators' tools. Each form has a tab.
+import { useState } from 'preact/hooks';
+import { Field } from '../../parts/field';
+import { CustomForm } from '../../parts/form';
+import { Tabs } from '../../parts/tabs';
 import { t } from '../../text';
-import { askRoom, useAct, type InRoom } from '../hooks';
-import { nameOf, oneLine } from '../text';
-
-const CONTEST_S = [60, 120, 300, 600, 1800];
+import { useAct, type InRoom } from '../hooks';
+import { RaidForm } from '../raid/raid';
+import { oneLine } from '../text';
+import { PollForm } from './poll';
 
 interface Props extends InRoom {
   announce(text: string): void;
+  close(): void;
 }
 
-export function Tools({ room, announce, close }: Props & { close(): void }) {
+function Announcement({ announce, close }: Props) {
+  return (
+    <CustomForm
+      button={t.announce}
+      send={({ text = '' }) => ({ ok: true, value: announce(oneLine(text)) })}
+      done={close}
+    >
+      <Field label={t.announcement} name="text" required maxLength={500} dir="auto" />
+    </CustomForm>
+  );
+}
+
+function Moderating({ room, close }: Props) {
   const { act, problem } = useAct(room);
-  const run = (command: object) => act(command).then((ok) => ok && close());
-  const start = ({ type, title = '', options = '', seconds }: Values) =>
-    askRoom(
-      room,
-      {
-        type,
-        title: oneLine(title),
-        options: options.split('\n').map(oneLine).filter(Boolean),
-        seconds: Number(seconds),
-      },
-      'options',
-    );
-  const raid = ({ channel }: Values) =>
-    askRoom(room, { type: 'raid', channel: nameOf(channel) }, 'channel');
+  const open = (dialog: 'many' | 'commands') => () => {
+    room.dialog.value = dialog;
+  };
+  const clear = () => void act({ type: 'clear' }).then((ok) => ok && close());
   return (
     <>
       {problem}
-      <CustomForm button={false} send={start} done={close}>
-        <Field label={t.question} name="title" required maxLength={100} dir="auto" />
-        <TextField label={t.answers} name="options" rows={3} required />
-        <div class="row wrap">
-          <select class="round" name="seconds" aria-label={t.duration}>
-            {CONTEST_S.map((s) => (
-              <option key={s} value={s}>
-                {span(s)}
-              </option>
-            ))}
-          </select>
-          <button class="btn main" name="type" value="poll">
-            {t.startPoll}
-          </button>
-          <button class="btn" name="type" value="prediction">
-            {t.startPrediction}
-          </button>
-        </div>
-      </CustomForm>
-      <CustomForm
-        class="inline"
-        button={false}
-        send={({ text = '' }) => ({ ok: true, value: announce(oneLine(text)) })}
-        done={close}
-      >
-        <Field label={t.announcement} name="text" required maxLength={500} dir="auto" />
-        <button class="btn">{t.announce}</button>
-      </CustomForm>
-      {room.you.value?.role === 'owner' && (
-        <CustomForm class="inline" button={false} send={raid} done={close}>
-          <Field label={t.raidWhom} name="channel" required autocapitalize="none" />
-          <button class="btn">{t.raid}</button>
-        </CustomForm>
-      )}
-      <div class="row wrap">
+      <div class="row wrap tools-more">
         <a class="btn" href={`/-/moderate/${room.name}`} onClick={close}>
           {t.moderate}
         </a>
-        <button
-          type="button"
-          class="btn"
-          onClick={() => {
-            room.dialog.value = 'many';
-          }}
-        >
+        <button type="button" class="btn" onClick={open('many')}>
           {t.selectMany}
         </button>
-        <button
-          type="button"
-          class="btn"
-          onClick={() => {
-            room.dialog.value = 'commands';
-          }}
-        >
+        <button type="button" class="btn" onClick={open('commands')}>
           {t.slashCommands}
         </button>
-        <button type="button" class="btn danger" onClick={() => void run({ type: 'clear' })}>
+        <button type="button" class="btn danger" onClick={clear}>
           {t.clearChat}
         </button>
       </div>
+    </>
+  );
+}
+
+export function Tools(props: Props) {
+  const isOwner = props.room.you.value?.role === 'owner';
+  const tabs = [
+    ...(isOwner ? [{ id: 'raid', title: t.raid, content: <RaidForm {...props} /> }] : []),
+    { id: 'poll', title: t.quickPoll, content: <PollForm {...props} /> },
+    { id: 'announcement', title: t.announcement, content: <Announcement {...props} /> },
+  ];
+  const [wanted, choose] = useState('');
+  const chosen = tabs.find(({ id }) => id === wanted) ?? tabs[0]!;
+  return (
+    <>
+      <Tabs label={t.tools} tabs={tabs} chosen={chosen.id} choose={choose} />
+      <Moderating {...props} />
     </>
   );
 }

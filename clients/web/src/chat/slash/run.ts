@@ -5,6 +5,7 @@ import type { Lines } from '../lines';
 import type { Moderation } from '../moderation';
 import type { Refusal } from 'weir-client/chat/answers';
 import type { Command } from 'weir-client/chat/outbox';
+import { doubtAbout } from '../raid/doubt';
 import { refusalText, type RoomState } from '../state';
 import type { Slash } from './table';
 import { isolated } from './words';
@@ -37,11 +38,24 @@ async function ask(around: Surroundings, command: Slash, request: Slash['request
   if (request.type === 'color') await room.load();
 }
 
+async function raidOrAsk(
+  around: Surroundings,
+  command: Slash,
+  request: Slash['request'],
+): Promise<void> {
+  const { room } = around;
+  const raid = () => void ask(around, command, request);
+  const doubt = await doubtAbout(String(request.channel), room.name);
+  if (doubt) room.raidQuestion.value = { doubt, raid };
+  else raid();
+}
+
 export function run(around: Surroundings, command: Slash, request: Slash['request']): void {
   const givesRole = request.type === 'role' && request.on === true;
   if (givesRole && !confirmRole(String(request.user), String(request.role))) return;
   if (request.type === 'help') around.room.dialog.value = 'commands';
   else if (request.type === 'delete') deleteNewest(around, String(request.user));
+  else if (request.type === 'raid') void raidOrAsk(around, command, request);
   else if (QUEUED.includes(request.type)) around.moderation.order(request as Command);
   else void ask(around, command, request);
 }
