@@ -244,6 +244,7 @@ test('streamers and operators see the sum of all nodes; others see nothing', asy
     [mara, '/-/go-live'],
   ]) {
     const page = await openAs(t, browser, n1, person, path);
+    if (person === mara) await page.use('Statistics');
     await page
       .locator('#playback')
       .getByText(/^\d\d?\.\d{3}%$/)

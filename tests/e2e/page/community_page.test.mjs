@@ -85,6 +85,7 @@ test('a viewer replies, completes, picks emotes, stakes points, mutes and follow
   await studio.use('Pin this message');
   await page.locator('.pinned', { hasText: 'Welcome' }).waitFor();
   await studio.use('Tools');
+  await studio.getByRole('tab', { name: 'Poll' }).click();
   await studio.getByLabel('Question').fill('Will we reach the lighthouse?');
   await studio.getByLabel('answers').fill('Yes\n\nNo\n');
   await studio.getByLabel('Duration').selectOption('600');

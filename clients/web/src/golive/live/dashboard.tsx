@@ -57,7 +57,7 @@ export function Dashboard({ name }: { name: string }) {
   const loaded = useLoaded(async () => (await channel(name)) ?? null, name, CHANNEL_MS);
   const known = loaded.value ?? undefined;
   const viewers = useViewers(name, live);
-  const chart = viewers && <ViewersChart viewers={viewers} />;
+  const chart = (viewers || live) && <ViewersChart viewers={viewers} />;
   const health = useHealth(name);
   const measured = health.value?.ok ? health.value.value : undefined;
   const mayBroadcast = me.value?.channels.includes(name) || me.value?.role === 'operator';

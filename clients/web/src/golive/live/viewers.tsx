@@ -23,16 +23,19 @@ export function useViewers(name: string, live: Stream | undefined): Viewers | un
   return answer?.ok && answer.value.viewers.length > 1 ? answer.value : undefined;
 }
 
-export function ViewersChart({ viewers }: { viewers: Viewers }) {
+export function ViewersChart({ viewers }: { viewers: Viewers | undefined }) {
   return (
     <div class="box">
       <h2>{t.viewers}</h2>
-      <Chart
-        label={t.viewersMost(viewers.peak_viewers)}
-        startMs={viewers.started_ms}
-        stepMs={viewers.step_ms}
-        values={viewers.viewers}
-      />
+      {!viewers && <p class="muted">{t.nothingYet}</p>}
+      {viewers && (
+        <Chart
+          label={t.viewersMost(viewers.peak_viewers)}
+          startMs={viewers.started_ms}
+          stepMs={viewers.step_ms}
+          values={viewers.viewers}
+        />
+      )}
     </div>
   );
 }
