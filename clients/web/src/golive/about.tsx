@@ -36,8 +36,14 @@ function ListedCategory({ listed, present }: { listed: string[]; present: string
   );
 }
 
-/** With `saved`, it is the content of a dialog. */
-export function About({ channel, saved }: { channel: Channel; saved?: () => void }) {
+interface Props {
+  channel: Channel;
+  saved(): void;
+  /** The dialog has the heading. */
+  isInDialog?: boolean;
+}
+
+export function About({ channel, saved, isInDialog }: Props) {
   const id = useId();
   const live = useLoaded(categories, 'categories').value ?? [];
   const policy = useLoaded(site, 'site').value;
@@ -53,7 +59,7 @@ export function About({ channel, saved }: { channel: Channel; saved?: () => void
   });
   return (
     <div class="box stack about-broadcast">
-      {!saved && <h2>{t.whatItIs}</h2>}
+      {!isInDialog && <h2>{t.whatItIs}</h2>}
       <TitleNote channel={channel.name} />
       <Form
         path={`/api/channels/${channel.name}`}
@@ -62,7 +68,7 @@ export function About({ channel, saved }: { channel: Channel; saved?: () => void
         prepare={prepare}
         done={() => {
           toast(t.savedForAll);
-          saved?.();
+          saved();
         }}
       >
         <Field

@@ -101,7 +101,7 @@ export function Dashboard({ name }: { name: string }) {
           )}
         </div>
         {chart && <div class="show-chart">{chart}</div>}
-        {hasForms && known && <About channel={known} />}
+        {hasForms && known && <About channel={known} saved={loaded.again} />}
       </div>
       <div class="stack wide-gap show-side">
         <section

@@ -61,7 +61,7 @@ function actionsOf(props: Props, close: () => void): Action[] {
       id: 'title',
       title: t.quickTitle,
       icon: 'pen',
-      content: known && <About channel={known} saved={saved} />,
+      content: known && <About channel={known} saved={saved} isInDialog />,
     },
     {
       id: 'poll',
