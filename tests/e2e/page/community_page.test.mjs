@@ -71,9 +71,8 @@ test('a viewer replies, completes, picks emotes, stakes points, mutes and follow
   await page.keyboard.type(':lan');
   await page.keyboard.press('Tab');
   await page.use('Emotes');
-  await page.getByRole('dialog').getByLabel('Search').fill('water wa');
+  await page.getByLabel('Search emotes').fill('water wa');
   await page.use('water wave');
-  await page.getByRole('dialog').waitFor({ state: 'detached' });
   await page.box.press('Enter');
   assert.equal(
     (await owner.sees('message', { text: 'Thanks @yuki :lantern: 🌊' })).reply.user,

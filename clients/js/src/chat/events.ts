@@ -95,6 +95,8 @@ export interface Pin {
   target: number;
   user: string;
   text: string;
+  /** The channel's emotes in the text that its author may use. */
+  emotes?: string[];
   by: string;
 }
 export interface Emote {

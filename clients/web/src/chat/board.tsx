@@ -18,7 +18,6 @@ function Pinned({ room, pin }: InRoom & { pin: Pin }) {
   const [isHidden, hide] = useState(false);
   const { act, problem } = useAct(room);
   const moderates = room.moderates.value;
-  const emotes = room.emotes.value.map((e) => e.name);
   if (isHidden) return null;
   return (
     <section class="pinned" aria-label={t.pinned}>
@@ -28,7 +27,7 @@ function Pinned({ room, pin }: InRoom & { pin: Pin }) {
           <strong>{pin.user}</strong>:{' '}
           <bdi
             ref={(el) => {
-              if (el) replace(el, ...textNodes(room, pin.text, emotes));
+              if (el) replace(el, ...textNodes(room, pin.text, pin.emotes));
             }}
           />
         </p>

@@ -1,11 +1,13 @@
-// Completes /commands, @names and :emotes in the message box. Arrows choose, Tab takes. Enter takes only what an arrow has chosen: otherwise it sends.
+// Completes /commands, @names and :emotes in the message box. Arrows choose, Tab takes. Enter takes
+// only what an arrow has chosen: otherwise it sends. Tab also completes an emote's bare name.
 import { h, replace } from '../app/dom';
 import { t } from '../text';
-import { choices, loadEmoji, type Choice } from './emoji';
+import { channelChoices, noteUse, search, type Choice } from './emotes/choices';
+import { loadEmoji } from './emotes/emoji';
 import { emoteImage } from './line';
 import { suggest } from './slash/suggest';
 import type { RoomState } from './state';
-import { unfinished } from './text';
+import { unfinished, unfinishedName } from './text';
 
 const SHOWN = 6;
 
@@ -29,20 +31,17 @@ export class Completion {
     input.addEventListener('input', () => {
       this.find();
       if (this.word().startsWith(':')) void loadEmoji().then(() => this.find());
+      else if (/:[a-z+-][\w+-]*:/i.test(input.value)) void loadEmoji(); // a pasted code
     });
     input.addEventListener('blur', () => this.close());
   }
 
   /** False: the key is not for the list. */
   key(e: KeyboardEvent): boolean {
+    if (e.isComposing || e.shiftKey) return false;
     const n = this.found.length;
-    if (
-      n === 0 ||
-      e.isComposing ||
-      e.shiftKey ||
-      (this.word() === '' && !suggest(this.room, this.before()))
-    )
-      return false;
+    if (n === 0) return e.key === 'Tab' && this.completeName(e);
+    if (this.word() === '' && !suggest(this.room, this.before())) return false;
     if (e.key === 'ArrowDown') this.show(this.found, (this.at + 1) % n);
     else if (e.key === 'ArrowUp') this.show(this.found, (Math.max(this.at, 0) + n - 1) % n);
     else if (e.key === 'Tab' || (e.key === 'Enter' && this.at >= 0))
@@ -62,9 +61,23 @@ export class Completion {
   }
 
   private word(): string {
-    return (
-      suggest(this.room, this.before())?.word ?? unfinished(this.before())?.toLowerCase() ?? ''
-    );
+    const before = this.before();
+    const word = unfinished(before) ?? unfinishedName(before) ?? '';
+    return suggest(this.room, before)?.word ?? word.toLowerCase();
+  }
+
+  /** One match is taken, and several are listed. Without any, Tab moves the focus as usual. */
+  private completeName(e: KeyboardEvent): boolean {
+    const start = unfinishedName(this.before())?.toLowerCase();
+    if (start === undefined || start !== this.word()) return false;
+    const found = channelChoices(this.room)
+      .filter(({ name, lockedTier }) => !lockedTier && name.startsWith(start))
+      .map((choice) => ({ ...choice, text: choice.name }));
+    if (found.length === 0) return false;
+    if (found.length === 1) this.take(found[0]!);
+    else this.show(found.slice(0, SHOWN), 0);
+    e.preventDefault();
+    return true;
   }
 
   private find(): void {
@@ -76,7 +89,7 @@ export class Completion {
       .map((name) => ({ name: '', text: `@${name}` }))
       .filter((c) => word !== '' && c.text.startsWith(word));
     this.show(
-      (word.startsWith(':') ? choices(this.room, word).filter((c) => !c.lockedTier) : names).slice(
+      (word.startsWith(':') ? search(this.room, word).filter((c) => !c.lockedTier) : names).slice(
         0,
         SHOWN,
       ),
@@ -85,6 +98,7 @@ export class Completion {
 
   private take(choice: Choice): void {
     const end = this.input.selectionStart;
+    if (choice.picture || choice.shortNames) noteUse(this.room, choice);
     this.input.setRangeText(`${choice.text} `, end - this.word().length, end, 'end');
     this.input.dispatchEvent(new Event('input'));
   }

@@ -1,6 +1,9 @@
 // Where one writes: the login, the message box with its slow mode, and what waits to be sent or was refused.
 import { siteTime } from '../net/clock';
 import { Completion } from './complete';
+import { withEmoji } from './emotes/emoji';
+import { PickerButton } from './emotes/picker_button';
+import { SentLines } from './sent';
 import type { Message } from 'weir-client/chat/events';
 import { parse, type Parsed } from './slash/parse';
 import { mayUse, type Slash } from './slash/table';
@@ -60,6 +63,8 @@ export class Compose {
     t.settings,
   );
   private readonly completion: Completion;
+  readonly picker: PickerButton;
+  private sent = new SentLines();
   private replyTo: number | undefined;
   readonly element = h(
     'div',
@@ -88,11 +93,18 @@ export class Compose {
     expected: string | undefined,
   ) {
     this.completion = new Completion(this.input, room);
+    this.picker = new PickerButton({
+      room,
+      insert: (text) => this.insert(text),
+      toBox: () => this.input.focus(),
+      trouble: (message) => actions.trouble({ code: '', message }),
+    });
     this.element.append(this.completion.element);
     this.input.addEventListener('input', () => this.resize());
     this.input.addEventListener('keydown', (e) => {
       if (this.completion.key(e)) return;
-      if (e.key === 'Escape') this.reply(undefined);
+      if (e.key === 'ArrowUp' || e.key === 'ArrowDown') this.recall(e);
+      if (e.key === 'Escape' && !this.picker.close()) this.reply(undefined);
       this.isShift = e.key === 'Enter' && e.shiftKey;
       // Safari reports the Enter that ends a composition after the composition, with key code 229.
       if (e.key !== 'Enter' || e.shiftKey || e.isComposing || e.keyCode === 229) return;
@@ -110,12 +122,15 @@ export class Compose {
 
   close(): void {
     clearInterval(this.timer);
+    this.picker.close();
   }
 
   setUser(displayName: string | undefined): void {
     if (displayName === undefined && !this.isLoggedIn && this.foot.querySelector('.login') !== null)
       return;
     this.saidAt = 0;
+    this.sent = new SentLines();
+    if (displayName === undefined) this.picker.close();
     if (this.isLoggedIn) this.ban(0); // it was another user's
     this.isLoggedIn = displayName !== undefined;
     this.drawFoot(displayName);
@@ -270,8 +285,19 @@ export class Compose {
     this.input.focus();
   }
 
-  insert(text: string): void {
-    this.input.setRangeText(`${text} `, this.input.selectionStart, this.input.selectionEnd, 'end');
+  private insert(text: string): void {
+    const { value, selectionStart, selectionEnd } = this.input;
+    const space = /\S$/.test(value.slice(0, selectionStart)) ? ' ' : '';
+    this.input.setRangeText(`${space}${text} `, selectionStart, selectionEnd, 'end');
+    this.resize();
+  }
+
+  private recall(e: KeyboardEvent): void {
+    if (e.isComposing || e.shiftKey || e.altKey || e.ctrlKey || e.metaKey) return;
+    const line = this.sent.step(this.input.value, e.key === 'ArrowUp' ? 'older' : 'newer');
+    if (line === undefined) return;
+    e.preventDefault();
+    this.input.value = line;
     this.resize();
   }
 
@@ -337,23 +363,9 @@ export class Compose {
       },
       icon('send'),
     );
-    const pick = h(
-      'button',
-      {
-        type: 'button',
-        class: 'ib',
-        'aria-label': t.emotes,
-        title: t.emotes,
-        onclick: () => {
-          this.input.focus(); // the focus returns here
-          this.room.dialog.value = 'picker';
-        },
-      },
-      icon('smile'),
-    );
     replace(
       this.foot,
-      h('div', { class: 'compose' }, this.input, pick, send),
+      h('div', { class: 'compose' }, this.input, this.picker.button, send),
       h(
         'div',
         { class: 'me' },
@@ -382,7 +394,9 @@ export class Compose {
     }
     this.input.value = '';
     this.resize();
-    if (line.kind === 'message') this.actions.send(line.text, this.replyTo);
+    this.sent.add(text);
+    this.picker.close();
+    if (line.kind === 'message') this.write(line.text);
     else if (line.kind === 'command') this.carryOut(line.command, line.request);
     this.reply(undefined);
   }
@@ -403,8 +417,12 @@ export class Compose {
 
   private carryOut(command: Slash, request: Slash['request']): void {
     if (request.type === 'send')
-      this.actions.send(String(request.text), this.replyTo, request.style as Command['style']);
+      this.write(String(request.text), request.style as Command['style']);
     else this.actions.run(command, request);
+  }
+
+  private write(text: string, style?: Command['style']): void {
+    this.actions.send(withEmoji(text, this.room.usableEmotes()), this.replyTo, style);
   }
 
   private resize(): void {

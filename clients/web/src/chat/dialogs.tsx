@@ -3,7 +3,6 @@ import { Dialog } from '../parts/dialog';
 import { later } from '../parts/later';
 import { t, withTexts } from '../text';
 import type { InRoom } from './hooks';
-import { Picker } from './picker';
 
 const Loading = () => <p class="muted">{t.loading}</p>;
 const Bans = later(async () => (await import('./bans')).Bans, Loading);
@@ -21,7 +20,6 @@ const Tools = later(
 );
 
 interface Props extends InRoom {
-  insert(text: string): void;
   announce(text: string): void;
   unban(user: string): void;
   report(user: string, offset: number): void;
@@ -50,10 +48,6 @@ export function Dialogs(props: Props) {
   const close = () => {
     room.dialog.value = undefined;
   };
-  const pick = (text: string) => {
-    close();
-    props.insert(text);
-  };
   if (room.raidQuestion.value) return <TypedRaid room={room} {...room.raidQuestion.value} />;
   if (card && !props.hasCards)
     return (
@@ -64,12 +58,6 @@ export function Dialogs(props: Props) {
         }}
       >
         <Card room={room} {...card} report={props.report} />
-      </Dialog>
-    );
-  if (open === 'picker')
-    return (
-      <Dialog title={t.emotes} close={close}>
-        <Picker room={room} insert={pick} />
       </Dialog>
     );
   if (open === 'preferences')

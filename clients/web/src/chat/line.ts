@@ -6,9 +6,11 @@ import type { IconName } from '../parts/icons';
 import { t } from '../text';
 import { withTierName } from '../tiers/names';
 import type { Badge, Message, Notice } from 'weir-client/chat/events';
+import { emojiNamed, loadEmoji } from './emotes/emoji';
+import { partsOf, type Part } from './emotes/words';
 import { noticeText } from './notices';
 import type { RoomState } from './state';
-import { marked, pieces } from './text';
+import { pieces } from './text';
 
 const TIMEOUT_S = 600;
 const BADGES: Record<Badge['kind'], IconName> = {
@@ -34,20 +36,32 @@ export interface LineActions {
   card(message: Message): void;
 }
 
+/** A code stays text until the list of emoji has arrived, and if it names none. */
+function emojiNode({ text, name }: Part): Child {
+  const known = emojiNamed(name);
+  if (known) return known;
+  const node = document.createTextNode(text);
+  void loadEmoji().then(() => {
+    const emoji = emojiNamed(name);
+    if (emoji) node.data = emoji;
+  });
+  return node;
+}
+
 export function textNodes(
   room: Pick<RoomState, 'emoteUrl'>,
   text: string,
   emotes: string[] = [],
 ): Child[] {
-  const mark = (word: string) =>
-    word.startsWith('@')
-      ? h('b', { class: 'mention', 'data-to': word.slice(1).toLowerCase(), dir: 'ltr' }, word)
-      : emoteImage(room.emoteUrl(word.slice(1, -1).toLowerCase()), word);
-  const withMarks = (words: string) =>
-    marked(words, emotes).map((part, i) => (i % 2 === 0 ? part : mark(part)));
+  const nodeOf = (part: Part): Child => {
+    if (part.kind === 'emote') return emoteImage(room.emoteUrl(part.name), part.text);
+    if (part.kind === 'code') return emojiNode(part);
+    if (part.kind === 'text') return part.text;
+    return h('b', { class: 'mention', 'data-to': part.name, dir: 'ltr' }, part.text);
+  };
   return pieces(text).flatMap<Child>((p) =>
     p.href === undefined
-      ? withMarks(p.text)
+      ? partsOf(p.text, emotes).map(nodeOf)
       : h(
           'a',
           { href: p.href, target: '_blank', rel: 'noopener noreferrer nofollow', dir: 'ltr' },

@@ -5,7 +5,7 @@ import type { RoomEvent } from 'weir-client/chat/events';
 import { messageLine, textNodes, tipLine, type LineActions } from './line';
 import { changedSetting, changedText } from './settings';
 import { noticeText } from './notices';
-import { spokenSwitch } from './spoken';
+import { isSpoken, SpokenButton } from './spoken';
 import type { RoomState } from './state';
 import { h, icon, replace } from '../app/dom';
 import { dayName, span } from '../app/format';
@@ -16,6 +16,7 @@ const READING_MAX = 2000; // while older lines are read
 const PRUNE_STEP = 100; // removing lines above those that are read needs their height
 const NEAR_BOTTOM_PX = 60;
 const UNDO_MS = 60_000;
+const QUIET_MS = 1000; // what came while the list was hidden is not announced
 
 interface Removed {
   time: number;
@@ -56,6 +57,10 @@ export class Lines {
   readonly element = h('div', { class: 'chat-body' });
   private readonly removed = new Map<string, Removed>();
   private readonly sizes = new ResizeObserver(() => this.settle());
+  private readonly spoken = new SpokenButton();
+  private readonly stopSpeaking = isSpoken.subscribe((isOn) => this.speak(isOn));
+  private postponed: (() => void)[] | undefined; // while the list is hidden
+  private quiet: number | undefined;
   private follows = true;
   private top = 0;
   private frame = 0; // the next picture shows the newest line
@@ -73,7 +78,7 @@ export class Lines {
     private readonly actions: LineActions,
     private readonly tools: HTMLElement,
   ) {
-    this.element.append(tools, spokenSwitch(this.list), this.list, this.newer);
+    this.element.append(tools, this.spoken.element, this.list, this.newer);
     this.sizes.observe(this.list);
     this.sizes.observe(tools);
     this.list.addEventListener('scroll', () => this.scrolled());
@@ -97,6 +102,22 @@ export class Lines {
   close(): void {
     cancelAnimationFrame(this.frame);
     this.sizes.disconnect();
+    this.stopSpeaking();
+    this.spoken.close();
+    clearTimeout(this.quiet);
+  }
+
+  /** A hidden list keeps the newest events, and draws them when it is shown again. */
+  setHidden(isHidden: boolean): void {
+    const { postponed } = this;
+    if (isHidden) this.postponed ??= [];
+    if (isHidden || !postponed) return;
+    this.postponed = undefined;
+    this.follows = true;
+    this.speak(false);
+    postponed.forEach((draw) => draw());
+    clearTimeout(this.quiet);
+    this.quiet = window.setTimeout(() => this.speak(isSpoken.value), QUIET_MS);
   }
 
   setUser(user: string | undefined): void {
@@ -122,6 +143,7 @@ export class Lines {
   }
 
   show(e: RoomEvent, isUndo = false): void {
+    if (this.postpone(() => this.show(e, isUndo))) return;
     this.time = e.time;
     switch (e.type) {
       case 'message':
@@ -199,6 +221,7 @@ export class Lines {
   }
 
   system(text: string, offset?: number): void {
+    if (this.postpone(() => this.system(text, offset))) return;
     this.append(h('li', { class: 'system', 'data-offset': offset }, text));
   }
 
@@ -210,6 +233,19 @@ export class Lines {
   }
 
   // --- Lines ---
+
+  private speak(isOn: boolean): void {
+    this.list.setAttribute('aria-live', isOn ? 'polite' : 'off');
+  }
+
+  /** False: the list is shown. */
+  private postpone(draw: () => void): boolean {
+    if (!this.postponed) return false;
+    if (this.postponed.push(draw) <= LINES_MAX) return true;
+    this.postponed.shift();
+    this.list.replaceChildren(); // the dropped event may have deleted one of these
+    return true;
+  }
 
   /** Marks what concerns the reader, and hides muted people. */
   private mark(line: HTMLElement): HTMLElement {

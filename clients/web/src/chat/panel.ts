@@ -13,6 +13,7 @@ import { Board } from './board';
 import { ChatClient } from './client';
 import { Compose } from './compose';
 import { Dialogs } from './dialogs';
+import { FoldButton } from './fold';
 import type { RoomEvent } from 'weir-client/chat/events';
 import { Lines } from './lines';
 import { Moderation } from './moderation';
@@ -28,7 +29,7 @@ const ECHO_MS = 500;
 const RULES_MS = 60_000; // for somebody who never leaves the message box
 
 export interface PanelOptions {
-  /** Links in the head: to the moderators' page and to a window with the chat alone. */
+  /** The head folds the chat, and links to the moderators' page and to a window with the chat. */
   links?: boolean;
   /** The screen shows users' cards itself. */
   hasCards?: boolean;
@@ -54,6 +55,7 @@ export class ChatPanel {
   private readonly compose: Compose;
   private readonly board = h('div', { class: 'board' });
   private readonly dialogs = h('div');
+  private readonly fold = h('span', { class: 'fold-place' });
   private readonly rules = h('div', { class: 'above-box' });
   private readonly shield = h(
     'a',
@@ -140,11 +142,13 @@ export class ChatPanel {
         this.status,
         options.links && this.shield,
         options.links && out,
+        options.links && this.fold,
       ),
       this.lines.element,
       this.trouble,
       this.moderation.notice,
       this.rules,
+      this.compose.picker.place,
       this.compose.element,
       this.dialogs,
     );
@@ -153,13 +157,13 @@ export class ChatPanel {
       if (Date.now() - this.rulesAt > RULES_MS) this.showRules();
     });
     render(createElement(Board, { room: state }), this.board);
+    if (options.links) render(createElement(FoldButton, {}), this.fold);
     render(
       createElement(Dialogs, {
         room: state,
         hasCards: options.hasCards === true,
         report: this.report,
         unban: (user) => this.moderation.unban(user),
-        insert: (text) => this.compose.insert(text),
         announce: (text) => this.send(text, undefined, 'announcement'),
       }),
       this.dialogs,
@@ -207,11 +211,18 @@ export class ChatPanel {
     render(null, this.board);
     render(null, this.dialogs);
     render(null, this.rules);
+    render(null, this.fold);
     this.lines.close();
     this.moderation.close();
     this.compose.close();
     this.client.close();
     replace(this.element);
+  }
+
+  /** While the chat is folded or off, `state` stays current, but no lines are drawn. */
+  setHidden(isHidden: boolean): void {
+    this.lines.setHidden(isHidden);
+    if (isHidden) this.compose.picker.close();
   }
 
   readonly report = (user: string, offset: number): void => {
@@ -259,7 +270,7 @@ export class ChatPanel {
   private echo({ command, nonce }: Entry, offset: number | undefined): void {
     const you = this.state.you.value;
     if (!you || offset === undefined || this.state.sampledAt.value === 0) return;
-    const emotes = this.state.emotes.value.filter((e) => this.state.mayUse(e)).map((e) => e.name);
+    const emotes = this.state.usableEmotes();
     this.lines.show({
       ...you,
       type: 'message',

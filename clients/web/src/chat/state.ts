@@ -33,9 +33,9 @@ export class RoomState {
   readonly sampledAt = signal(0);
   /** Grows when moderators' lists must be loaded again. */
   readonly revision = signal(0);
-  readonly dialog = signal<
-    'picker' | 'preferences' | 'tools' | 'commands' | 'many' | 'bans' | undefined
-  >(undefined);
+  readonly dialog = signal<'preferences' | 'tools' | 'commands' | 'many' | 'bans' | undefined>(
+    undefined,
+  );
   /** Whose card is open, and from which message. */
   readonly card = signal<{ user: string; offset?: number } | undefined>(undefined);
   /** Who wrote lately, the newest last. */
@@ -87,6 +87,11 @@ export class RoomState {
 
   mayUse(emote: Emote): boolean {
     return this.you.value?.role === 'owner' || emote.tier <= (this.you.value?.tier ?? 0);
+  }
+
+  /** The names of the emotes that the user may use. */
+  usableEmotes(): string[] {
+    return this.emotes.value.filter((emote) => this.mayUse(emote)).map(({ name }) => name);
   }
 
   emoteUrl(name: string): string {

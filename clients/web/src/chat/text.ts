@@ -13,19 +13,16 @@ export function nameOf(typed = ''): string {
   return typed.trim().replace(/^[@#]/, '').toLowerCase();
 }
 
-/** The unfinished mention or emote code at the end of `text`. */
+/** The unfinished mention or emote code at the end of `text`. It may follow punctuation. */
 export function unfinished(text: string): string | undefined {
-  return /(?:^|\s)(@\w*|:\w{2,})$/.exec(text)?.[1];
+  const word = /\S*$/.exec(text)![0];
+  if (word.includes('/')) return undefined; // a link
+  return /(?:^|[^\w@])(@\w*|:[\w+-]{2,})$/.exec(word)?.[1];
 }
 
-/** Plain text at the even places; mentions and the codes of these emotes at the odd ones. */
-export function marked(text: string, emotes: string[]): string[] {
-  return text.split(
-    new RegExp(
-      `(${['\\B@\\w{2,25}\\b', ...emotes.filter((name) => /^\w+$/.test(name)).map((name) => `:${name}:`)].join('|')})`,
-      'i',
-    ),
-  );
+/** The letters at the end of `text` that may be the start of an emote's name. */
+export function unfinishedName(text: string): string | undefined {
+  return /(?:^|[\s(["'*,])(\w{2,})$/.exec(text)?.[1];
 }
 
 export interface Piece {

@@ -3,6 +3,7 @@ import { useEffect, useRef } from 'preact/hooks';
 import { h } from '../app/dom';
 import { clock } from '../app/format';
 import type { Message, Notice } from 'weir-client/chat/events';
+import { FoldButton, isFolded } from '../chat/fold';
 import { messageLine } from '../chat/line';
 import { noticeText } from '../chat/notices';
 import { json, type ChatReplay } from '../net/api';
@@ -101,18 +102,19 @@ function follow(timeline: Timeline, list: HTMLElement): () => void {
   };
 }
 
-export function Replay({ timeline, toLive }: { timeline: Timeline; toLive?: () => void }) {
+interface Props {
+  timeline: Timeline;
+  toLive?: () => void;
+}
+
+function Body({ timeline, toLive }: Props) {
   const list = useRef<HTMLOListElement>(null);
   useEffect(() => {
     const timer = setInterval(follow(timeline, list.current!), TICK_MS);
     return () => clearInterval(timer);
   }, [timeline]);
   return (
-    <aside class="chat replay" aria-label={t.replay}>
-      <header>
-        <h2 class="grow">{t.replay}</h2>
-        <span class="chat-status num">{clock(timeline.position.value)}</span>
-      </header>
+    <>
       <div class="chat-body">
         <ol ref={list} class="lines" aria-label={t.messages} tabIndex={0} />
       </div>
@@ -125,6 +127,23 @@ export function Replay({ timeline, toLive }: { timeline: Timeline; toLive?: () =
           t.replayText
         )}
       </p>
+    </>
+  );
+}
+
+/** While it is folded, it draws and requests nothing. */
+export function Replay(props: Props) {
+  const isOpen = !isFolded.value;
+  return (
+    <aside class="chat replay" aria-label={t.replay} data-folded={isOpen ? undefined : ''}>
+      <header>
+        <h2 class="grow">{t.replay}</h2>
+        <span class="chat-status num">{isOpen && clock(props.timeline.position.value)}</span>
+        <span class="fold-place">
+          <FoldButton />
+        </span>
+      </header>
+      {isOpen && <Body {...props} />}
     </aside>
   );
 }

@@ -6,6 +6,7 @@ import { categoryPath, type Place } from '../app/router';
 import { useKept } from '../app/visit';
 import { isFinished } from '../home/position_list';
 import { loadPositions } from '../home/positions';
+import { useChatOff } from '../chat/off';
 import * as api from '../net/api';
 import { ChannelAvatar, channelLabel, ChannelName } from '../parts/channel_identity';
 import { Empty, NoAnswer } from '../parts/empty';
@@ -74,7 +75,8 @@ export default function PastBroadcast({ name, id, query }: Place) {
     timeline.left = timeline.position.peek();
     revise((n) => n + 1);
   };
-  const hasChat = !one?.uploaded;
+  const isOff = useChatOff(one?.uploaded ? undefined : value?.channel);
+  const hasChat = !one?.uploaded && !isOff;
   const series = useSeries(name, id, query.get('collection'));
   const upNext = useUpNext(name, series);
   const isOffered: Record<string, boolean> = {

@@ -8,6 +8,7 @@ import { categoryPath, go, pageNamed, type Place } from '../app/router';
 import { expectedUser } from '../app/session';
 import { takeFirst } from '../app/state';
 import { LiveRefused, liveRefusalOf } from '../audience/guard';
+import { isChatOff } from '../chat/off';
 import type { ChatPanel } from '../chat/panel';
 import * as api from '../net/api';
 import type { OwnRoles } from '../net/api';
@@ -171,7 +172,8 @@ export default function Channel(place: Place) {
   const wasLive = useRef(false); // the picture's place keeps its size when the stream ends
   if (stream) wasLive.current = true;
   const otherwise = live.value === undefined && !refused ? 'unknown' : 'offline';
-  const showing: Showing = { state: wasLive.current ? 'live' : otherwise, hasChat: !refused };
+  const hasChat = !refused && !isChatOff(channel.value);
+  const showing: Showing = { state: wasLive.current ? 'live' : otherwise, hasChat };
   const tab = useChannelTab(id, showing);
   const known = channel.value ?? undefined;
   useAddress(known);
@@ -233,7 +235,7 @@ export default function Channel(place: Place) {
   };
   return (
     <div
-      class={`watch ${refused ? 'alone' : ''} ${watched ? '' : 'not-live'}`}
+      class={`watch ${hasChat ? '' : 'alone'} ${watched ? '' : 'not-live'}`}
       style={{ '--hue': hue(name) }}
       data-tab={tab}
     >
@@ -249,10 +251,10 @@ export default function Channel(place: Place) {
         {timeline?.overview.value && <Missed key={timeline.broadcast} timeline={timeline} />}
         <ChannelTabs place={place} channel={known} tab={tab} {...showing} />
       </main>
-      {isRewound && !hasLiveChat && (
+      {hasChat && isRewound && !hasLiveChat && (
         <Replay key={timeline.broadcast} timeline={timeline} toLive={() => showLiveChat(true)} />
       )}
-      {!refused && (
+      {hasChat && (
         <Room
           channel={name}
           owner={known?.owner ?? ''}

@@ -2,6 +2,7 @@
 import { useChannelState } from '../app/channel_state';
 import { useLoaded, useTitle } from '../app/hooks';
 import type { Place } from '../app/router';
+import { useChatOff } from '../chat/off';
 import { channel, stream } from '../net/api';
 import { Room } from '../parts/room';
 import { t } from '../text';
@@ -15,6 +16,7 @@ export default function Dock({ name }: Place) {
     async (isRefresh) => (await stream(name, isRefresh)) ?? null,
     LIVE_MS,
   ).value;
+  const isOff = useChatOff(known);
   useTitle(`${t.chat}: ${name}`);
   return (
     <main id="main" class="dock">
@@ -30,7 +32,7 @@ export default function Dock({ name }: Place) {
       {known === null ? (
         <p class="note err">{t.noChannel}</p>
       ) : (
-        <Room channel={name} owner={known?.owner ?? ''} />
+        <Room channel={name} owner={known?.owner ?? ''} isOff={isOff} />
       )}
     </main>
   );

@@ -4,6 +4,7 @@ import { useLoaded, useTitle } from '../app/hooks';
 import type { Place } from '../app/router';
 import { useUser } from '../app/use_user';
 import { Card } from '../chat/card';
+import { useChatOff } from '../chat/off';
 import type { ChatPanel } from '../chat/panel';
 import { nameOf } from '../chat/text';
 import { Filters } from '../desk/filters';
@@ -59,6 +60,7 @@ export default function Moderate({ name }: Place) {
   useTitle(`${t.moderate}: ${name}`);
   useUser();
   const known = useLoaded(async () => (await channel(name)) ?? null, name).value;
+  const isOff = useChatOff(known);
   const [panel, setPanel] = useState<ChatPanel>();
   const room = panel?.state.moderates.value ? panel.state : undefined;
   return (
@@ -84,6 +86,7 @@ export default function Moderate({ name }: Place) {
         <Room
           channel={name}
           owner={known?.owner ?? ''}
+          isOff={isOff}
           options={{ hasCards: true, panel: setPanel }}
         />
         <div class="stack">

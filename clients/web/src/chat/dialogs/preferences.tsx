@@ -2,6 +2,7 @@
 import { t } from '../../text';
 import { useAct, type InRoom } from '../hooks';
 import { Rules } from '../rules';
+import { isSpoken, setSpoken } from '../spoken';
 
 export function Preferences({ room, close }: InRoom & { close(): void }) {
   const { act, problem } = useAct(room);
@@ -11,6 +12,15 @@ export function Preferences({ room, close }: InRoom & { close(): void }) {
     <>
       <Rules room={room} />
       <p>{t.pointsText}</p>
+      <label class="switch">
+        <input
+          type="checkbox"
+          role="switch"
+          checked={isSpoken.value}
+          onChange={(e) => setSpoken(e.currentTarget.checked)}
+        />
+        <span>{t.announceMessages}</span>
+      </label>
       <label class="field">
         {t.nameColor}
         <input

@@ -1,5 +1,5 @@
 // Completes the name of a command, and the user that it is about.
-import type { Choice } from '../emoji';
+import type { Choice } from '../emotes/choices';
 import type { RoomState } from '../state';
 import { nameOf } from '../text';
 import { COMMANDS, findCommand, mayUse } from './table';
