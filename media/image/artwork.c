@@ -85,12 +85,26 @@ static int shrink(const AVFrame *picture, struct size size, struct bytes *out)
     return rc;
 }
 
+/* The upright size of a picture that fits into a square. */
+static struct size fit(const AVFrame *picture, int side)
+{
+    const int64_t longer = FFMAX3(picture->width, picture->height, side);
+    const int width = (int)((int64_t)picture->width * side / longer);
+    const int height = (int)((int64_t)picture->height * side / longer);
+    const bool is_turned = picture_turns(picture) % 2 != 0;
+    return is_turned ? (struct size){height, width} : (struct size){width, height};
+}
+
+/* Without a height, the picture keeps its shape, and fits into a square of that width. */
 static int convert(const uint8_t *data, size_t n, struct size size, struct bytes *out)
 {
     bool is_big = false;
     AVFrame *picture = picture_decode(data, n, &is_big);
     if (picture == NULL) {
         return is_big ? WEIR_ETOOBIG : WEIR_EINVAL;
+    }
+    if (size.height == 0) {
+        size = fit(picture, size.width);
     }
     int64_t shorter = FFMIN(picture->width, picture->height);
     int64_t longer = FFMAX(picture->width, picture->height);
@@ -112,4 +126,9 @@ int artwork_convert_offline(const uint8_t *data, size_t n, struct bytes *out)
 int artwork_convert_avatar(const uint8_t *data, size_t n, struct bytes *out)
 {
     return convert(data, n, (struct size){192, 192}, out);
+}
+
+int artwork_convert_whole(const uint8_t *data, size_t n, int side, struct bytes *out)
+{
+    return convert(data, n, (struct size){side, 0}, out);
 }

@@ -17,5 +17,7 @@ int artwork_convert_banner(const uint8_t *data, size_t n, struct bytes *out);
 int artwork_convert_offline(const uint8_t *data, size_t n, struct bytes *out);
 /* The same with 192 by 192 pixels. */
 int artwork_convert_avatar(const uint8_t *data, size_t n, struct bytes *out);
+/* The same without cutting or enlarging it. Its longer side gets at most `side` pixels. */
+int artwork_convert_whole(const uint8_t *data, size_t n, int side, struct bytes *out);
 
 #endif

@@ -23,6 +23,7 @@ extern const struct endpoint api_address[], api_artwork[], api_asyncapi[], api_a
     api_whip[];
 
 extern const struct endpoint api_chat_send[], api_chatters[], api_code_login[];
+extern const struct endpoint api_alert_design[], api_alert_files[];
 
 const struct endpoint *const api_routes[] = {
     api_site,
@@ -61,6 +62,8 @@ const struct endpoint *const api_routes[] = {
     api_pull,
     api_emotes,
     api_artwork,
+    api_alert_design,
+    api_alert_files,
     api_address,
     api_channel_trash,
     api_ledger,

@@ -7,6 +7,7 @@
 #include "base/system/memory.h"
 #include "base/text/strbuf.h"
 #include "nodes/chat/feed/server.h"
+#include "nodes/chat/http/alerts.h"
 #include "nodes/chat/http/chatters.h"
 #include "nodes/chat/http/post.h"
 #include "nodes/chat/irc/irc.h"
@@ -164,6 +165,10 @@ static const struct endpoint endpoints[] = {
     PUBLIC_GET("/api/channels/NAME/alerts", AT_HOME, UNCACHED, chat_serve_alerts,
                TAKES(REQUIRED("key", STRING), OPTIONAL("from", INTEGER, .max = INT64_MAX)),
                "AlertList", "the alerts from this offset on, under any audience",
+               .guard = GUARD_NONE),
+    PUBLIC_GET("/api/channels/NAME/chat/overlay", AT_HOME, UNCACHED, chat_serve_overlay,
+               TAKES(REQUIRED("key", STRING), OPTIONAL("from", INTEGER, .max = INT64_MAX)),
+               "AlertList", "the messages for the transparent chat, under any audience",
                .guard = GUARD_NONE),
     PUBLIC_GET("/oauth2/validate", AT_ANY, UNCACHED, irc_validate, NULL,
                "TokenUser; 401 {status: int, message}",

@@ -213,7 +213,6 @@ bool chat_homes_are_down(const struct chat *chat, const char *room);
 struct rate_slot *chat_rate_slot(struct chat *chat, uint64_t hash);
 
 /* --- http/ */
-void chat_serve_alerts(const struct endpoint_call *call);
 void chat_serve_replay(const struct endpoint_call *call);
 void irc_validate(const struct endpoint_call *call);
 

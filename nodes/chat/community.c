@@ -4,6 +4,7 @@
 #include "nodes/chat/other_room.h"
 #include "nodes/chat/person.h"
 #include "nodes/chat/policy.h"
+#include "nodes/site/alerts/style.h"
 #include "nodes/site/audience/right.h"
 #include "nodes/site/audience/standing.h"
 #include "views/lifecycle/lifecycle.h"
@@ -174,12 +175,19 @@ static void do_raid(struct conn *c, struct request *r)
 }
 
 /* It travels as a copy from a topic that has no events of its own, so its numbers can't hide those
- * of real ones. It names nobody, and only the alerts page shows it. */
+ * of real ones. It names nobody, and only the alerts page shows it. Its `category` is the kind of
+ * alert. */
 static void do_test_alert(struct conn *c, struct request *r)
 {
     Weir__ChatCopy *m = &r->draft.copy;
+    const char *kind = request_text(r, "kind");
+    if (kind == NULL) {
+        request_wrong(c, r);
+        return;
+    }
     m->kind = message_text(r->command->name);
     m->user = message_text("");
+    m->category = message_text(kind);
     m->source_topic = VIEW_PRIVATE;
     m->number = env_wall_ms(c->chat->env);
     request_submit(c, r);
@@ -222,7 +230,8 @@ const struct command commands_community[] = {
      .usage = "channel must be another channel", .exists = "wait a minute between raids",
      .not_found = "there is no such channel", .fenced = "this channel does not accept your raid"},
     {"test_alert", NEEDS_MODERATOR | NEEDS_PACE, do_test_alert, VIEW_RULES_10, CHAT_BODY(COPY),
-     .takes = ONLY_ROOM,
+     .takes = IN_ROOM(OPTIONAL("kind", STRING, ONE_IN(alert_kinds))),
+     .usage = "kind must be follow, sub, gift, tip or raid",
      .about = "Sends the event `test_alert`, which only alert overlays should show."},
     {0},
 };

@@ -193,6 +193,9 @@ static void put_copy(const struct event *e, const Weir__ChatRecord *r)
             members_put(e->out, members[i][1], &r->copy->base);
         }
     }
+    if (strcmp(r->copy->kind, "test_alert") == 0 && r->copy->category[0] != '\0') {
+        json_put_member(e->out, "kind", r->copy->category);
+    }
 }
 
 /* Records that the room keeps, or that moderators list. */

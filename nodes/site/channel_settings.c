@@ -8,6 +8,7 @@
 #include "config/languages.h"
 #include "media/rtmp/flv.h"
 #include "net/json/grow.h"
+#include "nodes/site/alerts/style.h"
 #include "nodes/site/audience/embedding.h"
 #include "nodes/site/audience/paywall.h"
 
@@ -105,6 +106,33 @@ static int normalise_name(const struct node *node, struct setting_value *value, 
     return rc;
 }
 
+static int check_alert_style(const struct node *node, struct setting_value *value,
+                             struct error *err)
+{
+    json_t *style = NULL;
+    (void)node;
+    int rc = alert_style_parse(value->text, &style, err);
+    json_decref(style);
+    return rc;
+}
+
+#define ALERT_TEXT_CHECK(kind, placeholders)                                                       \
+    static int check_##kind##_text(const struct node *node, struct setting_value *value,           \
+                                   struct error *err)                                              \
+    {                                                                                              \
+        (void)node;                                                                                \
+        return alert_text_check(value->text, placeholders, err);                                   \
+    }
+ALERT_TEXT_CHECK(follow, "{name}")
+ALERT_TEXT_CHECK(sub, "{name} {tier} {months}")
+ALERT_TEXT_CHECK(gift, "{name} {tier} {count}")
+ALERT_TEXT_CHECK(tip, "{name} {amount} {message}")
+ALERT_TEXT_CHECK(raid, "{name} {viewers}")
+
+#define OF_ALERT    API_EDITOR, .has_own_form = true, .rules = VIEW_RULES_16
+#define ALERT_STYLE SETTING_LINE, ALERT_STYLE_MAX, OF_ALERT, .normalise = check_alert_style
+#define ALERT_TEXT  SETTING_LINE, ALERT_TEXT_MAX, OF_ALERT, .passes_gate = true
+
 const struct channel_setting channel_settings[] = {
     {"ladder", SETTING_LINE, 1000, API_OWNER, .normalise = normalise_ladder,
      .own_record = PRIVATE_BODY(LADDER)},
@@ -124,6 +152,16 @@ const struct channel_setting channel_settings[] = {
     {EMBED_SITES_SETTING, SETTING_LINE, EMBED_SITES_MAX, API_OWNER,
      .normalise = embed_sites_normalise, .rules = VIEW_RULES_10},
     {PAYWALL_SETTING, SETTING_FLAG, 1, API_OWNER, .has_own_form = true, .rules = VIEW_RULES_15},
+    {"alert_follow", ALERT_STYLE},
+    {"alert_follow_text", ALERT_TEXT, .normalise = check_follow_text},
+    {"alert_sub", ALERT_STYLE},
+    {"alert_sub_text", ALERT_TEXT, .normalise = check_sub_text},
+    {"alert_gift", ALERT_STYLE},
+    {"alert_gift_text", ALERT_TEXT, .normalise = check_gift_text},
+    {"alert_tip", ALERT_STYLE},
+    {"alert_tip_text", ALERT_TEXT, .normalise = check_tip_text},
+    {"alert_raid", ALERT_STYLE},
+    {"alert_raid_text", ALERT_TEXT, .normalise = check_raid_text},
     {"tier1_name", SETTING_LINE, TIER_NAME_MAX, OF_TIER, .is_public = true},
     {"tier1_text", SETTING_LINE, TIER_TEXT_MAX, OF_TIER},
     {"tier2_name", SETTING_LINE, TIER_NAME_MAX, OF_TIER, .is_public = true},

@@ -10,6 +10,7 @@
 #include "nodes/api/site.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/services/admission/guard.h"
+#include "nodes/site/alerts/keys.h"
 #include "nodes/site/audience/address.h"
 #include "nodes/site/secrets/pass.h"
 #include "proto/messages.h"
@@ -360,17 +361,19 @@ bool channel_end_first_addresses(struct api_request *req)
     return !req->answered;
 }
 
-/* --- The URL of the alerts --- */
+/* --- The URLs of the overlays --- */
 
 static void reply_alerts(struct api_request *req)
 {
-    char key[WATCH_TICKET_SIZE], site[CONFIG_URL_MAX];
-    alerts_key_write(req->node->config, req->name, req->detail, key);
+    char key[WATCH_TICKET_SIZE], chat_key[WATCH_TICKET_SIZE], site[CONFIG_URL_MAX];
+    overlay_key_write(req->node->config, OVERLAY_ALERTS, req->name, req->detail, key);
+    overlay_key_write(req->node->config, OVERLAY_CHAT, req->name, req->detail, chat_key);
     site_url(req->node, site);
-    api_reply(
-        req, 200,
-        JSON_OBJECT(JSON_TAKE("url", json_sprintf("%s/-/alerts/%s?key=%s", site, req->name, key)),
-                    JSON_TEXT("key", key)));
+    json_t *url = json_sprintf("%s/-/alerts/%s?key=%s", site, req->name, key);
+    json_t *chat_url = json_sprintf("%s/-/chat-overlay/%s?key=%s", site, req->name, chat_key);
+    api_reply(req, 200,
+              JSON_OBJECT(JSON_TAKE("url", url), JSON_TEXT("key", key),
+                          JSON_TAKE("chat_url", chat_url), JSON_TEXT("chat_key", chat_key)));
 }
 
 static void post_alerts_address(struct api_request *req)
@@ -405,6 +408,7 @@ const struct endpoint api_tickets[] = {
             .limit = LIMIT_CHANNEL_CHANGES),
     API_ROW("POST", "/api/channels/NAME/alerts/address", API_OWNER, AT_HOME, NO_PURGE,
             post_alerts_address, TAKES(OPTIONAL("renew", FLAG)), "AlertsAddress",
-            "the secret URL of the alerts; `renew` replaces it", .limit = LIMIT_CHANNEL_CHANGES),
+            "the secret URLs of the alerts and the transparent chat; `renew` replaces them",
+            .limit = LIMIT_CHANNEL_CHANGES),
     {0},
 };

@@ -12,6 +12,7 @@
 #include "nodes/api/pictures/picture_reply.h"
 #include "nodes/api/staff/staff.h"
 #include "nodes/runtime/json/build.h"
+#include "nodes/site/alerts/keys.h"
 #include "views/chat/record.h"
 #include "views/chat/room.h"
 #include "views/text.h"
@@ -171,7 +172,8 @@ static void get_emote(struct api_request *req)
 
 const struct endpoint api_emotes[] = {
     API_ROW("GET", "/api/channels/NAME/emotes/ID", API_ANYONE, AT_HOME, CACHED_FILE, get_emote,
-            NULL, "image/webp", "the emote ID as WebP", .cache_by = "v", .takes_video_link = true),
+            TAKES(OVERLAY_KEY_FIELD), "image/webp", "the emote ID as WebP", .cache_by = "v",
+            .takes_video_link = true),
     API_ROW("PUT", "/api/channels/NAME/emotes/ID", API_OWNER, AT_HOME, PURGES, put_emote,
             TAKES(PICTURE_FILE, OPTIONAL("tier", INTEGER, .max = TIER_MAX, .code = "tier")),
             "{name}", "adds or replaces an emote; with ?tier=1 to 3 it is for subscribers",

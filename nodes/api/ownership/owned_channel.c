@@ -1,6 +1,8 @@
 /* What belongs to a channel. */
 #include <inttypes.h>
 
+#include "nodes/api/alerts/design.h"
+#include "nodes/api/alerts/files.h"
 #include "nodes/api/audiences/audience.h"
 #include "nodes/api/captions/captions.h"
 #include "nodes/api/channels/channels.h"
@@ -291,6 +293,7 @@ const struct owned_kind owned_by_channel[] = {
      .erase = channel_erase_clips},
     {"emotes", .export = emotes_json, .erase = channel_erase_emotes},
     {"artwork", .export = channel_export_artwork, .erase = channel_erase_artwork},
+    {"alerts", .export = alert_design_json, .erase = alert_files_erase},
     {"address", .export = channel_export_address, .erase = channel_erase_address},
     {"settings", .export = settings_json, .erase = channel_erase_settings},
     {"audience", .export = channel_audience_json},

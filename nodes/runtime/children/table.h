@@ -22,6 +22,9 @@
     ROW(EMOTE, "emote", 1024, 5, OOM_JOB, media_picture_main(memory, emote_convert))               \
     ROW(AVATAR, "avatar", 1024, 5, OOM_JOB, media_picture_main(memory, artwork_convert_avatar))    \
     ROW(BANNER, "banner", 1024, 5, OOM_JOB, media_picture_main(memory, artwork_convert_banner))    \
+    ROW(ALERT_SOUND, "alert-sound", 1536, 10, OOM_JOB, alert_sound_main(memory))                   \
+    ROW(ALERT_IMAGE, "alert-image", 1024, 15, OOM_JOB,                                             \
+        media_picture_main(memory, alert_image_convert))                                           \
     ROW(OFFLINE, "offline-picture", 1024, 5, OOM_JOB,                                              \
         media_picture_main(memory, artwork_convert_offline))
 

@@ -3,10 +3,12 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "net/http/caching.h"
 #include "nodes/runtime/endpoint_lookup.h"
 #include "nodes/services/admission/guard.h"
 #include "nodes/services/forwarding/forward.h"
 #include "nodes/services/relays/relays.h"
+#include "nodes/site/alerts/keys.h"
 #include "nodes/site/audience/ticket.h"
 #include "nodes/site/secrets/pass.h"
 #include "views/accounts/standing.h"
@@ -123,11 +125,29 @@ static bool admit_by_state(const struct node *node, const struct endpoint_call *
     return true;
 }
 
+static bool has_overlay_key(const struct node *node, const struct endpoint_call *call)
+{
+    struct field field;
+    const char *key = http_query(call->ex, OVERLAY_KEY_PARAMETER);
+    if (key == NULL || !field_find(call->endpoint->takes, OVERLAY_KEY_PARAMETER, &field)) {
+        return false;
+    }
+    return overlay_key_check(node, OVERLAY_ALERTS, call->name, key) == 0 ||
+           overlay_key_check(node, OVERLAY_CHAT, call->name, key) == 0;
+}
+
 bool endpoint_admits_anyone(const struct node *node, const struct endpoint_call *call)
 {
     const struct endpoint *e = call->endpoint;
     if (endpoint_is_of_channel(e) && !admit_by_state(node, call)) {
         return false;
     }
-    return !endpoint_is_public(e) || e->guard == GUARD_NONE || admit_watcher(node, call);
+    if (!endpoint_is_public(e) || e->guard == GUARD_NONE) {
+        return true;
+    }
+    if (has_overlay_key(node, call)) {
+        http_keep_private(call->ex);
+        return true;
+    }
+    return admit_watcher(node, call);
 }

@@ -1,17 +1,11 @@
 #include "nodes/site/audience/address.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "nodes/site/audience/right.h"
 #include "views/accounts/draft.h"
 #include "views/accounts/signings.h"
 #include "views/recording/recording.h"
-
-#define ALERTS_SUFFIX "/alerts"
-#define SUBJECT_SIZE  (NAME_LEN_MAX + sizeof(ALERTS_SUFFIX))
-
-/* --- Signed URLs --- */
 
 static bool either_covers(struct views *views, const struct signing *s,
                           const struct account_audience *audience)
@@ -160,39 +154,4 @@ bool address_covers(const struct proofs *proofs, const struct account_audience *
         return false;
     }
     return covers_named(proofs, &s, audience);
-}
-
-/* --- Alerts --- */
-
-static void make_subject(const char *channel, char ret_subject[SUBJECT_SIZE])
-{
-    (void)snprintf(ret_subject, SUBJECT_SIZE, "%.*s" ALERTS_SUFFIX, NAME_LEN_MAX, channel);
-}
-
-void alerts_key_write(const struct config *config, const char *channel, int64_t epoch,
-                      char ret_key[WATCH_TICKET_SIZE])
-{
-    char subject[SUBJECT_SIZE];
-    const struct watch_ticket ticket = {
-        .kind = WATCH_TICKET_ADDRESS, .expires_ms = INT64_MAX, .proof = (uint64_t)epoch};
-    make_subject(channel, subject);
-    watch_ticket_write(config, subject, &ticket, ret_key);
-}
-
-int alerts_key_check(const struct node *node, const char *channel, const char *key)
-{
-    char subject[SUBJECT_SIZE];
-    struct watch_ticket ticket;
-    int64_t epoch = 0;
-    make_subject(channel, subject);
-    if (!watch_ticket_read(node->config, subject, key, env_wall_ms(node->env), &ticket)) {
-        return WEIR_EAUTH;
-    }
-    int rc = accounts_alerts_epoch(node->views, channel, &epoch);
-    if ((rc != 0 && rc != WEIR_ENOTFOUND) ||
-        views_stop_of_key(node->views, VIEW_ACCOUNTS, channel) != NULL) {
-        return WEIR_EUNAVAILABLE;
-    }
-    bool is_open = accounts_channel_state_of(node->views, channel) == ACCOUNT_ACTIVE;
-    return rc == 0 && is_open && ticket.proof == (uint64_t)epoch ? 0 : WEIR_EAUTH;
 }

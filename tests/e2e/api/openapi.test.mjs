@@ -14,7 +14,7 @@ import { Description } from './description.mjs';
 
 // They fill the lists.
 const THINGS = `category shownName banned grant payment clip export live reminder target webhook
-  device report emote artwork`.split(/\s+/);
+  device report emote artwork alertImage alertSound`.split(/\s+/);
 const description = new Description(weir);
 const [site, stripeSite] = [new Site(), new Site()];
 

@@ -11,7 +11,7 @@ import { Trial } from './trial.mjs';
 const SELECTED = new RegExp(process.env.WEIR_ROUTES ?? '');
 const LANES = 8;
 const IN_TURN = [
-  /picture|logo|site\/cover|emotes|artwork|thumbnail|captions\/LANGUAGE/,
+  /picture|logo|site\/cover|emotes|artwork|alerts\/(images|sounds)|thumbnail|captions\/LANGUAGE/,
   /admin\/webhooks/,
   /reports/,
   /uploads/,

@@ -65,6 +65,8 @@ const COSTLY = {
     return name;
   },
   artwork: (s) => s.inChannel('PUT', '/artwork/banner', s.site.picture).then(() => 'banner'),
+  alertImage: (s) => s.inChannel('PUT', '/alerts/images/tip', s.site.picture).then(() => 'tip'),
+  alertSound: (s) => s.inChannel('PUT', '/alerts/sounds/tip', s.site.sound).then(() => 'tip'),
   picture: (s) => s.asUser('PUT', '/api/me/picture', s.site.picture),
   logo: (s) => s.admin('PUT', '/site/logo', picture(1, '128x32')),
   cover: (s) => s.admin('PUT', '/site/cover', s.site.picture),
@@ -156,6 +158,7 @@ const THINGS = {
     const { url } = await s.asUser('GET', `/api/channels/${s.name}/calendar`);
     return new URL(url).searchParams.get('code');
   },
+  chatKey: async (s) => (await s.inChannel('POST', '/alerts/address', {})).chat_key,
   alertsKey: async (s) => (await s.inChannel('POST', '/alerts/address', {})).key,
   key: async (s) => (await s.inChannel('POST', '/key')).stream_key,
   async target(s) {

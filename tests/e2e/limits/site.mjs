@@ -27,6 +27,7 @@ export class Site {
   async start(provider) {
     this.dir = mkdtempSync(join(tmpdir(), 'weir-limits-'));
     this.picture = ffmpeg('-i testsrc2=size=64x64 -frames 1 -c png -f image2pipe');
+    this.sound = ffmpeg('-i sine -t 0.2 -f wav');
     this.video = ffmpeg('-i testsrc2=size=64x64:rate=5 -t 8 -g 10 -c libx264 -bf 0 -f flv');
     const config = [
       SMALL,

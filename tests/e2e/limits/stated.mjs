@@ -83,5 +83,5 @@ export function bodyLimit({ file, path, name }) {
   if (hasDescription) return constant('ENDPOINT_LONG_BODY_MAX');
   if (!file) return constant('ENDPOINT_BODY_MAX');
   if (file === 'markdown') return constant('SITE_PAGE_BYTES_MAX');
-  return file === 'picture' || file === 'captions' ? 8 << 20 : 256 << 10;
+  return ['picture', 'sound', 'captions'].includes(file) ? 8 << 20 : 256 << 10;
 }

@@ -39,7 +39,9 @@ export class Trial {
     Object.assign(this, { route, number, site: sharedScene.site });
     this.scene = needsOwnScene(route) ? new Scene(this.site) : sharedScene;
     this.refusal = lookUp(REFUSALS, route.name);
-    this.isSlow = (route.method !== 'GET' && SLOW.test(route.path)) || route.file === 'picture';
+    this.isSlow =
+      (route.method !== 'GET' && SLOW.test(route.path)) ||
+      ['picture', 'sound'].includes(route.file);
   }
 
   /** Resolves before the answers in `delayed` have come. */

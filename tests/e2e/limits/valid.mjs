@@ -86,6 +86,8 @@ const VALUES = [
   [/(bulk\/\w+|ID\/videos) broadcasts$/, async (s) => [await s.get('broadcast')]],
   [/chapters chapters$/, ['0:00 Start']],
   [/emotes.* ID$/, the('emote')],
+  [/alerts\/images.* ID$/, the('alertImage')],
+  [/alerts\/sounds.* ID$/, the('alertSound')],
   [/artwork.* ID$/, the('artwork')],
   [/offer.* ID$/, the('locked')],
   [/tokens.* ID$/, the('spareToken')],
@@ -121,6 +123,7 @@ const VALUES = [
   [/verify code$/, the('mailCode')],
   [/factor\/confirm code$/, the('factorCode')],
   [/factor code$/, the('recoveryCode')],
+  [/overlay key$/, the('chatKey')],
   [/alerts key$/, the('alertsKey')],
   [/personal.ics code$/, the('feedCode')],
   [/ order$/, the('order')],
@@ -253,6 +256,7 @@ async function valuesOf(route, scene, words) {
 
 function fileOf({ file }, site) {
   if (file === 'picture') return site.picture;
+  if (file === 'sound') return site.sound;
   if (file in SDP_TYPES) return Buffer.from('v=0\r\n');
   if (file === 'captions') return CAPTIONS;
   if (file === 'markdown') return Buffer.from(textOf(100));

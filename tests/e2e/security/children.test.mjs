@@ -15,6 +15,7 @@ import { loopOf } from '../recordings/rerun.mjs';
 import { ffmpeg, uploader } from '../uploads/upload.mjs';
 
 setTiming({ STOPPED_CHILD: 1000 });
+import { tone } from '../screens/overlays.mjs';
 
 const TABLE = readFileSync(join(top, 'nodes/runtime/children/table.h'), 'utf8');
 const KINDS = [...TABLE.matchAll(/ROW\(\w+, "([^"]+)"/g)].map(([, verb]) => verb);
@@ -194,6 +195,9 @@ const scenarios = {
   emote: imageAt('/api/channels/NAME/emotes/wave'),
   banner: imageAt('/api/channels/NAME/artwork/banner'),
   avatar: imageAt('/api/channels/NAME/artwork/avatar'),
+  'alert-image': imageAt('/api/channels/NAME/alerts/images/follow'),
+  'alert-sound': (fault, { name, login }) =>
+    failsClearly(fault, `/api/channels/${name}/alerts/sounds/follow`, tone(1), login),
   'offline-picture': imageAt('/api/channels/NAME/artwork/offline'),
 };
 

@@ -57,6 +57,8 @@ weir_test(watch_ticket SOURCES site/test_watch_ticket.c
   DEPS nodes/shared store media views net clients/log log config base)
 weir_fuzz(upload_wire SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/upload/upload_wire.c
   DEPS nodes/api media/input media views clients/log log proto config base)
+weir_fuzz(alert_style SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/alerts/style.c
+  DEPS nodes/shared store media views net clients/log log config base)
 weir_fuzz(watch_ticket SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/watch_ticket.c
   DEPS nodes/shared store media views net clients/log log config base)
 target_include_directories(test_data_dir PRIVATE ${CMAKE_BINARY_DIR}/include/nodes_main)

@@ -54,6 +54,7 @@ export interface Reads {
   '/api/channels/*/access': A.Access;
   '/api/channels/*/activity': A.ActivityList;
   '/api/channels/*/alerts': A.AlertList;
+  '/api/channels/*/alerts/design': A.AlertDesigns;
   '/api/channels/*/audience': A.AudienceSettings;
   '/api/channels/*/audience/*': A.AudienceSettings;
   '/api/channels/*/bans': A.BanList;
@@ -66,6 +67,7 @@ export interface Reads {
   '/api/channels/*/broadcasts/*/ladder': A.RecordingLadder;
   '/api/channels/*/broadcasts/*/timeline': A.Overview;
   '/api/channels/*/calendar': A.CalendarAddress;
+  '/api/channels/*/chat/overlay': A.AlertList;
   '/api/channels/*/chatters': A.ChatterList;
   '/api/channels/*/clips': A.ClipPage;
   '/api/channels/*/clips/*': A.Clip;

@@ -8,6 +8,7 @@ type Empty = Record<string, never>;
 // prettier-ignore
 export interface Routes {
   'DELETE /api/admin/channels/*': [{ now?: boolean; reason?: string }, object];
+  'DELETE /api/admin/channels/*/alerts/files': [{ reason?: string }, object];
   'DELETE /api/admin/channels/*/artwork/*': [{ reason?: string }, A.ChannelArtwork];
   'DELETE /api/admin/channels/*/broadcasts/*': [{ reason?: string; keep_reruns?: boolean },
     object];
@@ -41,6 +42,8 @@ export interface Routes {
   'DELETE /api/admin/users/*/tokens/*': [Empty, object];
   'DELETE /api/admin/webhooks/*': [Empty, A.Deleted];
   'DELETE /api/channels/*/addresses': [Empty, object];
+  'DELETE /api/channels/*/alerts/images/*': [Empty, object];
+  'DELETE /api/channels/*/alerts/sounds/*': [Empty, object];
   'DELETE /api/channels/*/artwork/*': [Empty, A.ChannelArtwork];
   'DELETE /api/channels/*/bans/*': [Empty, object];
   'DELETE /api/channels/*/broadcasts/*': [{ keep_reruns?: boolean }, object];
@@ -235,9 +238,11 @@ export interface Routes {
   'PUT /api/admin/channels/*/settings': [{ ladder?: string; languages?: string;
     placeholder?: boolean; encode?: string; prices?: string; shown_name?: string;
     chat_rules?: string; no_recording?: boolean; embed_sites?: string; paywall_preview?: boolean;
-    tier1_name?: string; tier1_text?: string; tier2_name?: string; tier2_text?: string;
-    tier3_name?: string; tier3_text?: string; recorded_track?: string; restream_track?: string;
-    chat_off?: boolean }, A.ChannelForm];
+    alert_follow?: string; alert_follow_text?: string; alert_sub?: string; alert_sub_text?: string;
+    alert_gift?: string; alert_gift_text?: string; alert_tip?: string; alert_tip_text?: string;
+    alert_raid?: string; alert_raid_text?: string; tier1_name?: string; tier1_text?: string;
+    tier2_name?: string; tier2_text?: string; tier3_name?: string; tier3_text?: string;
+    recorded_track?: string; restream_track?: string; chat_off?: boolean }, A.ChannelForm];
   'PUT /api/admin/channels/*/storage': [{ quota_mib?: number; retain_days?: number;
     retain_mib?: number; clips?: boolean }, A.StorageUse];
   'PUT /api/admin/channels/*/suspension': [{ reason?: string }, object];
@@ -258,6 +263,8 @@ export interface Routes {
   'PUT /api/admin/users/*/role': [{ role: '' | 'staff' | 'operator' }, object];
   'PUT /api/admin/users/*/suspension': [{ reason?: string }, object];
   'PUT /api/channels/*/address': [{ address: string }, object];
+  'PUT /api/channels/*/alerts/images/*': [Blob, object];
+  'PUT /api/channels/*/alerts/sounds/*': [Blob, object];
   'PUT /api/channels/*/artwork/*': [Blob, A.ChannelArtwork];
   'PUT /api/channels/*/audience': [{ audience: 'public' | 'unlisted' | 'password' | 'users' |
     'invited' | 'subscribers'; tier?: number; password?: string; guests?: Array<string>;
@@ -297,10 +304,12 @@ export interface Routes {
   'PUT /api/channels/*/schedule/*/reminder': [Empty, A.ReminderChange];
   'PUT /api/channels/*/settings': [{ ladder?: string; languages?: string; placeholder?: boolean;
     encode?: string; prices?: string; shown_name?: string; chat_rules?: string;
-    no_recording?: boolean; embed_sites?: string; paywall_preview?: boolean; tier1_name?: string;
-    tier1_text?: string; tier2_name?: string; tier2_text?: string; tier3_name?: string;
-    tier3_text?: string; recorded_track?: string; restream_track?: string; chat_off?: boolean },
-    A.ChannelForm];
+    no_recording?: boolean; embed_sites?: string; paywall_preview?: boolean; alert_follow?: string;
+    alert_follow_text?: string; alert_sub?: string; alert_sub_text?: string; alert_gift?: string;
+    alert_gift_text?: string; alert_tip?: string; alert_tip_text?: string; alert_raid?: string;
+    alert_raid_text?: string; tier1_name?: string; tier1_text?: string; tier2_name?: string;
+    tier2_text?: string; tier3_name?: string; tier3_text?: string; recorded_track?: string;
+    restream_track?: string; chat_off?: boolean }, A.ChannelForm];
   'PUT /api/channels/*/storage': [{ retain_days?: number; retain_mib?: number; clips?: boolean },
     A.StorageUse];
   'PUT /api/channels/*/trash/*': [Empty, object];

@@ -141,7 +141,7 @@ export type RoomEvent =
         | { type: 'follow'; user: string; again: boolean }
         | { type: 'stream_start' | 'stream_end'; broadcast: string }
         | { type: 'title'; title: string; category: string }
-        | { type: 'test_alert' }
+        | { type: 'test_alert'; kind?: string }
         | { type: 'sampled'; skipped: number }
       ));
 

@@ -6,6 +6,9 @@ weir_fuzz(upload_file SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/upload/upload_file.
   DEPS media/input media proto base)
 weir_fuzz(reencode SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/upload/reencode.c
   DEPS media/input media proto base)
+weir_fuzz(alert_image SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/alerts/image.c DEPS media base)
+weir_fuzz(alert_sound SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/alerts/sound.c
+  DEPS media/input media proto base)
 weir_test(srt SOURCES test_srt.c DEPS media/input media proto base)
 weir_fuzz(srt SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/srt.c DEPS media/input media proto base)
 weir_test(whip SOURCES test_whip.c DEPS media/input media net base
