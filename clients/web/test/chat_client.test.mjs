@@ -68,14 +68,14 @@ test("a request that needs the cookie is repeated at the page's own address", as
 });
 
 test('the alerts overlay joins without a sample, unlike other readers', async (t) => {
-  const { followAlerts, roomAlerts } = await load('chat/alerts.ts');
+  const { FOR_ALERTS, roomSource } = await load('overlay/feed.ts');
   const sampleOf = async (opened) => {
     const socket = await opened;
     socket.onopen();
     return socket.sent.find(({ type }) => type === 'join').sample;
   };
   const ofAlerts = sampleOf(nextSocket());
-  t.after(followAlerts('room', 1000, ignore, roomAlerts('room', ignore)));
+  t.after(roomSource('room', FOR_ALERTS, ignore)(undefined, { event: ignore }).close);
   assert.equal(await ofAlerts, false);
   const ofReader = sampleOf(nextSocket());
   const client = new ChatClient('room', null, {});

@@ -48,6 +48,7 @@ async function askForHelp(page) {
 const SCREENS = {
   visitor: [
     ['home', '/', '.site-welcome'],
+    ['chat-overlay', '/-/chat-overlay/mara', '.overlay-chat li'],
     ['terms', '/-/page/terms', 'table'],
     ['found', '/-/search?q=mara', 'main a[href="/mara"]'],
     ['api', '/-/api', '.directory li'],
@@ -104,7 +105,7 @@ const SCREENS = {
       press('audienceTab'),
     ],
     ['captions', '/mara/vod/BROADCAST', 'input[type=file]', showCaptions],
-    ['alerts', '/-/go-live/mara/alerts', '.panel .secret'],
+    ['alerts', '/-/go-live/mara/alerts', '.alert-stage'],
     ['statistics', '/-/go-live/mara/statistics', '.chart svg'],
     ['webhooks', '/-/go-live/mara/webhooks', 'article li'],
     ['add-webhook', '/-/go-live/mara/webhooks', 'dialog form', press('hookAdd')],

@@ -22,6 +22,7 @@ const ACTIONS = {
   remove_avatar: ['DELETE', 'channels/NAME/artwork/avatar'],
   remove_banner: ['DELETE', 'channels/NAME/artwork/banner'],
   remove_offline_picture: ['DELETE', 'channels/NAME/artwork/offline'],
+  remove_alert_files: ['DELETE', 'channels/NAME/alerts/files'],
   transfer_channel: ['POST', 'channels/NAME'],
   delete_channel: ['DELETE', 'channels/NAME'],
   undelete_channel: ['POST', 'trash/channels/NAME/restore'],

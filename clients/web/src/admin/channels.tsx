@@ -75,6 +75,7 @@ export function Channels() {
                 {c.channel_avatar && button('remove_avatar', c.name)}
                 {isInUse(c) && button('remove_banner', c.name)}
                 {isInUse(c) && button('remove_offline_picture', c.name)}
+                {isInUse(c) && button('remove_alert_files', c.name)}
                 {isOperator && c.state !== 'deleted' && button('transfer_channel', c.name)}
                 {isOperator && isInUse(c) && button('delete_channel', c.name)}
                 {isOperator && c.state === 'deleted' && button('undelete_channel', c.name)}

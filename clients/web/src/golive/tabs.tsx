@@ -10,7 +10,9 @@ import { WebhooksTab } from '../webhooks/tab';
 const Addresses = later(
   async () => (await withTexts('addresses', import('../audience/addresses'))).Addresses,
 );
-const AlertsPage = later(async () => (await import('./alerts')).AlertsPage);
+const AlertsPage = later(
+  async () => (await withTexts('overlays', import('./overlays'))).AlertsPage,
+);
 const Audience = later(
   async () => (await withTexts('settings', import('../audience/settings'))).AudienceSettings,
 );

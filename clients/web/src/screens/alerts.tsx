@@ -1,57 +1,30 @@
-// Follows, subscriptions, tips and raids on a transparent page: a browser source in OBS.
-import { useEffect, useState } from 'preact/hooks';
+// Follows, subscriptions, gifts, tips and raids on a transparent page: a browser source in OBS.
+import { useState } from 'preact/hooks';
 import { useTitle } from '../app/hooks';
 import type { Place } from '../app/router';
-import { alertFeed } from '../chat/alert_feed';
-import { followAlerts, roomAlerts, type Alert } from '../chat/alerts';
-import { adoptTicket, ticketAtHand } from '../net/access';
-import { tickets } from '../net/tickets';
-import { Icon } from '../parts/icon';
+import { AlertBox, DEFAULT_SECONDS } from '../overlay/alert_box';
+import { followAlerts } from '../overlay/alert_queue';
+import { Designs } from '../overlay/designs';
+import { FOR_ALERTS } from '../overlay/feed';
+import { presenter, type Shown } from '../overlay/presenter';
+import { useOverlay } from '../overlay/use_overlay';
 import { t } from '../text';
-import { loadTierNames } from '../tiers/offer';
-
-const SHOWN_S = 6;
-const AGAIN_MS = 5000;
 
 export default function Alerts({ name, query }: Place) {
-  const [alert, show] = useState<Alert>();
+  const [shown, show] = useState<Shown>();
   useTitle(t.alerts);
   const channel = name.toLowerCase();
-  const hasTicket = tickets.value.has(channel);
-  const [turn, again] = useState(0);
-  useEffect(() => {
-    document.documentElement.classList.add('see-through'); // the browser of OBS may not know :has
-    const ticket = ticketAtHand(channel);
-    if (ticket !== undefined && !hasTicket) void adoptTicket(channel, ticket);
-    loadTierNames(channel);
-    // The room may open again, as after a private test.
-    let timer: number | undefined;
-    const refused = () => {
-      timer ??= window.setTimeout(() => again(turn + 1), AGAIN_MS);
-    };
-    const key = query.get('key');
-    const source = key ? alertFeed(channel, key) : roomAlerts(channel, refused);
-    const stop = followAlerts(
-      channel,
-      1000 * (Number(query.get('seconds')) || SHOWN_S),
-      show,
-      source,
-    );
-    return () => {
-      clearTimeout(timer);
-      stop();
-      show(undefined);
-    };
-  }, [channel, hasTicket, turn]);
+  const key = query.get('key');
+  useOverlay(channel, key, FOR_ALERTS, (source) => {
+    const designs = new Designs(channel, key);
+    void designs.refresh(); // the files are there before the first alert
+    const seconds = Number(query.get('seconds')) || DEFAULT_SECONDS;
+    return followAlerts(channel, presenter(designs, seconds, show), source);
+  });
   return (
     <main id="main" aria-live="polite">
       <h1 class="sr">{t.alerts}</h1>
-      {alert && (
-        <p class="alert" key={alert.offset}>
-          <Icon name="star" />
-          <bdi>{alert.text}</bdi>
-        </p>
-      )}
+      {shown && <AlertBox key={shown.offset} wording={shown.wording} look={shown.look} />}
     </main>
   );
 }
