@@ -90,6 +90,17 @@ test('a typed code can be denied, and Enter then shows a new one', async (t) => 
   await reaches(tv, '/');
 });
 
+test('arrows and Enter lead from the code to the password', async (t) => {
+  const tv = await open(t, undefined, '/-/login', TV);
+  await codeOn(tv);
+  await until('the focus', async () => {
+    await tv.keyboard.press('ArrowDown');
+    return hasFocus(button(tv, 'Log in another way'));
+  });
+  await tv.keyboard.press('Enter');
+  await until('the focus', () => hasFocus(tv.locator('[name=name]')));
+});
+
 test('a code that somebody has answered meanwhile leads back to the field', async (t) => {
   const { user_code } = (await Device.start(cluster)).code;
   const phone = await open(t, ann, `/-/link?code=${user_code}`, PHONE);
@@ -98,6 +109,11 @@ test('a code that somebody has answered meanwhile leads back to the field', asyn
   await button(phone, 'Yes, log in this device').tap();
   await phone.getByText('This code is wrong').waitFor();
   await phone.getByLabel('Code', { exact: true }).waitFor();
+});
+
+test('no other site can frame the confirmation', async () => {
+  const { headers } = await ann.ask('GET', '/-/link');
+  assert.match(headers['content-security-policy'], /frame-ancestors '(none|self)'(;|$)/);
 });
 
 test('a desktop offers the code, and replaces one that has expired', async (t) => {

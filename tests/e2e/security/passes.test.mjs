@@ -14,7 +14,7 @@ const NEW_PASSWORD = 'eleven noisy swallows';
 const DAY_S = 86_400;
 // A second opinion beside the node's own list.
 const LASTING = `tokens pass password reset email factor oidc push key role roles audience addresses
-  webhooks restream pull invitations relays payout payment subs restore`.split(/\s+/);
+  webhooks restream pull invitations relays payout payment subs restore login-code`.split(/\s+/);
 const SECRET = /\b(wt|wp|live|whsec)_[\w-]{30}|[?&](code|ticket)=/;
 
 let cluster, node, relay, clockFile;
@@ -73,7 +73,8 @@ test('no route gives a pass lasting access, not even that of an operator', async
   await boss.must('PUT', '/api/channels/boss/audience', { audience: 'users' });
   await cluster.admin('PUT', '/api/admin/users/boss/role', { role: 'operator' });
   const pass = await passOf(boss);
-  const all = (await routes()).filter(({ path }) => /^\/api\/(?!logout)/.test(path));
+  // Any visitor gets a URL with a device's code, which opens nothing.
+  const all = (await routes()).filter(({ path }) => /^\/api\/(?!logout|login\/code$)/.test(path));
   for (const { method, path, right, takesPass } of all) {
     const what = `${method} ${path}`;
     const isRead = method === 'GET';

@@ -1,4 +1,4 @@
-// The device's side of a log-in with a code: it asks for codes, and polls until a user has answered.
+// The device's side of a log-in with a code: it asks for codes, and polls for the answer.
 import type { LoggedIn, LoginCode, LoginPending, Result } from '../net/api';
 import type { Why } from '../parts/problem';
 

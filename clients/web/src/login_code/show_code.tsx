@@ -55,12 +55,17 @@ function problemOf(state: State): string | undefined {
 }
 
 function Steps({ code }: { code: LoginCode }) {
+  const page = new URL(code.verification_uri);
   return (
     <div class="code-steps">
       <div class="stack">
         <p>{t.codeOpenPage}</p>
         <p class="code-page">
-          <bdi dir="ltr">{code.verification_uri.replace(/^https:\/\//, '')}</bdi>
+          <bdi dir="ltr">
+            {page.protocol === 'https:' ? page.host : page.origin}
+            <wbr />
+            <span>{page.pathname}</span>
+          </bdi>
         </p>
         <p>{t.codeEnterThere}</p>
         <UserCode code={code.user_code} />
