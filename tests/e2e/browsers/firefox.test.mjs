@@ -3,6 +3,8 @@ import { WAIT_LIMIT_MS } from '../lib/browser.mjs';
 import { startFirefox } from '../lib/firefox.mjs';
 import { testMainPaths } from './paths.mjs';
 
+const ARROWS = { '←': 'ArrowLeft', '↑': 'ArrowUp', '→': 'ArrowRight', '↓': 'ArrowDown' };
+
 testMainPaths(async () => {
   const firefox = await startFirefox();
   const page = await firefox.newPage();
@@ -18,7 +20,10 @@ testMainPaths(async () => {
       frame = await page.waitForFrame((one) => one.parentFrame() !== null);
     },
     evaluate: (fn, ...args) => frame.evaluate(fn, ...args),
-    type: (text) => page.keyboard.type(text),
+    async type(text) {
+      for (const c of text)
+        await (c in ARROWS ? page.keyboard.press(ARROWS[c]) : page.keyboard.type(c));
+    },
     close: () => firefox.close(),
   };
 });

@@ -3,7 +3,7 @@
 //   open(url)               loads a page
 //   enterFrame()            until the next `open`, the others act on the page's iframe
 //   evaluate(fn, ...args)   runs a function in the page
-//   type(text)              presses real keys; \n is Enter
+//   type(text)              presses real keys; \n is Enter, and ←↑→↓ are the arrows
 //   close()
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -118,6 +118,108 @@ async function seekInRecording() {
   }
 }
 
+async function watchRecording() {
+  const { broadcast } = await recording(node, 'sora');
+  await tab.open(`${node.https}/sora/vod/${broadcast}?t=1`);
+  await tab.plays({}, 1);
+}
+
+const named = (name) => `.ctl [aria-label="${name}"]`;
+
+async function hearStates() {
+  await watchRecording();
+  await tab.press(named('Pause (k)'));
+  await tab.shows(named('Play (k)'));
+  await tab.shows('.seek input[aria-valuetext*=" of 0:2"]');
+  for (let i = 0; i < 2; i++) {
+    await tab.press('.mute-button'); // a browser may have begun without sound
+    const isMuted = await driver.evaluate(() => document.querySelector('video').muted);
+    await tab.shows(named(isMuted ? 'Unmute (m)' : 'Mute (m)'));
+  }
+  await tab.press('.theatre-button[aria-pressed=false]');
+  await tab.press('.theatre-button[aria-pressed=true]');
+  await tab.press(named('Full screen (f)'));
+  await tab.press(named('Exit full screen (f)'));
+  await tab.shows(named('Full screen (f)'));
+  const artist = () => navigator.mediaSession?.metadata.artist ?? 'no Media Session';
+  assert.match(await driver.evaluate(artist), /^(sora|no Media Session)$/);
+}
+
+/** A narrow picture gets the layout of a phone. */
+async function useSheet() {
+  await watchRecording();
+  await driver.evaluate(() => (document.querySelector('.stage').style.width = '320px'));
+  await tab.press('.compact .settings-button');
+  await tab.press('.sheet [role=menuitemradio]', '1.5×');
+  await tab.reaches('the speed', (video) => video.speed === 1.5);
+  await tab.shows('.settings-button[aria-expanded=false]:focus');
+}
+
+async function useArrows() {
+  await watchRecording();
+  await tab.press(PLAY_BUTTON);
+  await tab.reaches('a pause', (video) => video.paused);
+  await tab.slide('.seek input', 2);
+  await tab.reaches('second 2', (video) => !video.seeking && Math.abs(video.time - 2) < 1);
+  await tab.fill('.seek input', '→');
+  await tab.reaches('second 12', (video) => Math.abs(video.time - 12) < 1);
+  await tab.press('.settings-button');
+  await tab.shows('[role=menuitemradio][aria-checked=true]:focus');
+  await driver.type('↓');
+  await tab.shows('[role=menuitemradio][aria-checked=false]:focus');
+}
+
+/** No browser's own spatial navigation helps here. */
+async function useRemote(t) {
+  const setTv = (value) => driver.evaluate((is) => localStorage.setItem('weir.tv', is), value);
+  await tab.open(`${node.https}/robots.txt`);
+  await setTv('1');
+  t.after(() => setTv('0'));
+  await watchRecording();
+  await tab.shows('html[data-tv]');
+  await tab.press(PLAY_BUTTON);
+  const reach = (selector, key) =>
+    until(`the focus on ${selector}`, async () => {
+      await driver.type(key);
+      return driver.evaluate((wanted) => document.activeElement.matches(wanted), selector);
+    });
+  await reach('.full-button', '→');
+  await reach('main :not(.player, .player *)', '↓');
+}
+
+async function browse() {
+  await watchLive('instant');
+  await driver.evaluate(() => (document.querySelector('video').id = 'first'));
+  await tab.press('.top .logo');
+  await tab.shows('.mini video#first');
+  await tab.plays();
+  await tab.press('.mini a');
+  await tab.shows('.watch video#first');
+  await tab.plays();
+}
+
+async function outlastStream(t) {
+  const { key } = await cluster.channel('noor');
+  const goLive = () => {
+    const encoder = publish(`${node.rtmp}/${key}`, undefined, PICTURE);
+    t.after(() => encoder.stop());
+    return encoder;
+  };
+  const first = goLive();
+  await tab.open(`${node.https}/noor`);
+  await tab.plays();
+  await driver.evaluate(() => (document.querySelector('video').id = 'first'));
+  await tab.press('.full-button');
+  await tab.shows(':root:fullscreen');
+  await first.stop();
+  await cluster.admin('POST', '/api/admin/channels/noor/end', {});
+  await tab.shows(':root:fullscreen .player.still');
+  goLive();
+  await tab.shows(':root:fullscreen video#first');
+  await tab.plays();
+  await tab.press(named('Exit full screen (f)'));
+}
+
 async function embed(t) {
   const blog = createServer((_, response) => {
     response.setHeader('Content-Type', 'text/html');
@@ -162,6 +264,12 @@ export function testMainPaths(startDriver, { keepsSpeed = false } = {}) {
   }
   path('a viewer logs in, follows and chats', takePart);
   path('a recording plays, and seeks in both directions', seekInRecording);
+  path('the controls say their states', hearStates);
+  path('a small picture has its settings in a sheet', useSheet);
+  path('arrow keys seek, and move in a menu', useArrows);
+  path('in TV mode, arrow keys reach full screen and leave the picture', useRemote);
+  path('the video plays on while its viewer browses', browse);
+  path('the video element and full screen outlast a stream', outlastStream);
   path('another site embeds the player', embed);
   for (const mode of keepsSpeed ? ['instant', 'hls'] : []) {
     path(`${mode}: a late player keeps its speed`, () => keepSpeed(mode));

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { freePorts, until } from '../lib/cluster.mjs';
 
-const ENTER = '\uE007';
+const KEYS = { '\n': '\uE007', '←': '\uE012', '↑': '\uE013', '→': '\uE014', '↓': '\uE015' };
 const ANSWER_LIMIT_MS = 90_000;
 const WITHOUT_DESKTOP = {
   GDK_BACKEND: 'x11',
@@ -48,7 +48,7 @@ async function newSession(origin) {
 
 function keyboard(text) {
   const stroke = (value) => ['keyDown', 'keyUp'].map((type) => ({ type, value }));
-  return { type: 'key', id: 'keys', actions: [...text.replaceAll('\n', ENTER)].flatMap(stroke) };
+  return { type: 'key', id: 'keys', actions: [...text].flatMap((c) => stroke(KEYS[c] ?? c)) };
 }
 
 export async function startWebKit(home) {
