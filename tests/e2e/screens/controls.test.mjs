@@ -145,6 +145,14 @@ test('a screen reader hears the state of each control', async (t) => {
   await control(page, 'Quality and more: 54p').waitFor();
 });
 
+test('a screen reader hears which theme is chosen', async (t) => {
+  const page = await openAs(t, browser, cluster.nodes[0], undefined, '/', { colorScheme: 'light' });
+  await page.use('Settings');
+  await page.use(/^Dark or light ?: light$/);
+  await page.use('Settings');
+  await page.getByRole('button', { name: /^Dark or light ?: dark$/ }).waitFor();
+});
+
 test('letters can be switched off for good, and the other keys stay', async (t) => {
   const page = await watch(t);
   await pressControl(page, 'Quality');

@@ -35,7 +35,7 @@ export async function tapQuickly(page, x, y, times) {
 /** In the page: the controls that are too small, outside the picture, or over another one. */
 function misplaced(least) {
   const frame = document.querySelector('.player').getBoundingClientRect();
-  const all = [...document.querySelectorAll('.ctl :is(button, input)')]
+  const all = [...document.querySelectorAll('.ctl :is(button, input), .frame-bar .btn, .unmute')]
     .map((control) => [control.ariaLabel ?? control.textContent, control.getBoundingClientRect()])
     .filter(([, box]) => box.width > 0);
   const overlap = (a, b) =>

@@ -1,4 +1,5 @@
 // The head of every page: where one can go, search, news, and the user's own menu.
+import { useState } from 'preact/hooks';
 import { Logo, PageLinks } from '../brand/parts';
 import { ChannelAvatar } from '../parts/channel_identity';
 import { Icon } from '../parts/icon';
@@ -15,7 +16,7 @@ import { news, seeNews, seenMs } from './news';
 import { address } from './router';
 import { SearchBox } from './search_box';
 import { logInPath, logOut, mayStream, me, startAfresh } from './session';
-import { changeTheme } from './theme';
+import { changeTheme, isDark } from './theme';
 
 function Bell() {
   const fresh = news.value.filter((n) => n.started_ms > seenMs.value).length;
@@ -45,13 +46,25 @@ function Bell() {
   );
 }
 
+function ThemeButton() {
+  const [dark, noteDark] = useState(isDark);
+  const change = () => {
+    changeTheme();
+    noteDark(isDark());
+  };
+  return (
+    <button type="button" onClick={change}>
+      <Icon name={dark ? 'moon' : 'sun'} />
+      {t.theme}
+      <span class="sr">: {dark ? t.themeIsDark : t.themeIsLight}</span>
+    </button>
+  );
+}
+
 function Settings() {
   return (
     <>
-      <button type="button" onClick={changeTheme}>
-        <Icon name="sun" />
-        {t.theme}
-      </button>
+      <ThemeButton />
       <button type="button" onClick={() => chooseTv(!isTv.value)}>
         <Icon name="screen" />
         {isTv.value ? t.tvModeLeave : t.tvMode}
