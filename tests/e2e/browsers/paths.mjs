@@ -212,7 +212,6 @@ async function outlastStream(t) {
   await tab.press('.full-button');
   await tab.shows(':root:fullscreen');
   await first.stop();
-  await cluster.admin('POST', '/api/admin/channels/noor/end', {});
   await tab.shows(':root:fullscreen .player.still');
   goLive();
   await tab.shows(':root:fullscreen video#first');
