@@ -91,3 +91,43 @@ test('a school gets no channel until it is private, and a failure is shown', asy
   await inspect(page, 'school-steps');
   await walkSteps(page, ['site', 'pages', 'mail', 'groups']);
 });
+
+async function describeOrganisation(page, channel) {
+  await page.getByRole('radio', { name: 'Organisation' }).check();
+  await page.getByLabel('Name of the organisation').fill('Avon Town Council');
+  await page.getByLabel('Short name').fill(channel);
+}
+
+test('an organisation gets a channel of its own name, without a chat', async (t) => {
+  const { cluster, page } = await openSetup(t);
+  await describeOrganisation(page, 'town hall');
+  await page.use('Sign up');
+  await page.locator('[name=channel][aria-invalid]').waitFor();
+  await inspect(page, 'organisation');
+  await page.getByLabel('Short name').fill('Council');
+  await page.use('Sign up');
+  await page.getByText('Your site is public').waitFor();
+  const own = { isPrivate: false, signup: 'open', streamers: 'chosen', channels: 1 };
+  assert.deepEqual(await stateOf(cluster), { ...own, home: 'council' });
+  const { owner, settings } = await cluster.nodes[0].json('/api/channels/council');
+  assert.deepEqual([owner, settings.chat_off], ['ada', true]);
+  await walkSteps(page, ['site', 'pages', 'mail', 'prices']);
+  const visitor = await openAs(t, browser, cluster.nodes[0], undefined, '/');
+  await visitor.locator('#main').getByText('Avon Town Council').first().waitFor();
+  assert.equal(await visitor.getByRole('log').count(), 0);
+});
+
+test('an organisation can correct a name that the site refuses, and keep the chat', async (t) => {
+  const { cluster, page } = await openSetup(t);
+  await describeOrganisation(page, 'embed');
+  await page.getByRole('switch', { name: 'Let viewers chat' }).check();
+  await page.use('Sign up');
+  await page.getByText('the set-up is not finished').waitFor();
+  await inspect(page, 'organisation-refused');
+  await page.getByLabel('Short name').fill('council');
+  await page.use('Try again');
+  await page.getByText('Your site is public').waitFor();
+  const { home, channels } = await stateOf(cluster);
+  const { settings } = await cluster.nodes[0].json('/api/channels/council');
+  assert.deepEqual([home, channels, Boolean(settings.chat_off)], ['council', 1, false]);
+});

@@ -5,12 +5,12 @@ import { address } from '../app/router';
 import { loggedIn } from '../app/session';
 import { site, type LoggedIn } from '../net/api';
 import { Field, PasswordField } from '../parts/field';
-import { Form } from '../parts/form';
+import { Form, type Values } from '../parts/form';
 import { Quay } from '../parts/quay';
 import { PurposeChoice } from '../setup/choice';
+import { OrganisationFields, organisationOf, type Organisation } from '../setup/organisation';
 import { Progress } from '../setup/progress';
 import { presetOf, type Purpose } from '../setup/purposes';
-import { tasksOf } from '../setup/tasks';
 import { t } from '../text';
 
 /** The code in the link's fragment, without the end of a sentence that the link stood in. */
@@ -24,15 +24,18 @@ export default function Setup() {
   const code = codeOf(address.value);
   const [purpose, setPurpose] = useState<Purpose>();
   const [operator, setOperator] = useState<string>();
+  const [organisation, setOrganisation] = useState<Organisation>();
   const preset = purpose && known && presetOf(purpose, known.signup);
-  const signedUp = async (answer: LoggedIn) => {
+  const signedUp = async (answer: LoggedIn, form: HTMLFormElement) => {
+    const values = Object.fromEntries(new FormData(form)) as Values;
+    if (values.channel !== undefined) setOrganisation(organisationOf(values));
     await loggedIn(answer);
     setOperator(answer.user);
   };
-  if (operator && purpose && preset) {
+  if (operator && preset) {
     return (
       <Quay title={t.setupTitle}>
-        <Progress tasks={tasksOf(purpose, preset, operator)} />
+        <Progress preset={preset} user={operator} organisation={organisation} />
       </Quay>
     );
   }
@@ -54,9 +57,10 @@ export default function Setup() {
         button={t.signUp}
         prepare={({ name, password, setup_code = code }) => ({ name, password, setup_code })}
         isDisposable
-        done={(answer) => void signedUp(answer)}
+        done={(answer, form) => void signedUp(answer, form)}
       >
         <PurposeChoice preset={preset} choose={setPurpose} />
+        {purpose === 'organisation' && <OrganisationFields />}
         <Field
           label={t.userName}
           hint={t.nameHint}

@@ -3,10 +3,13 @@ import { useEffect, useState } from 'preact/hooks';
 import { go } from '../app/router';
 import { brand } from '../brand/brand';
 import { site } from '../net/api';
+import { CustomForm, type Values } from '../parts/form';
 import { Icon } from '../parts/icon';
 import { Problem, type Why } from '../parts/problem';
 import { t } from '../text';
-import type { Task } from './tasks';
+import { ChannelField, ShownNameField, type Organisation } from './organisation';
+import type { Preset } from './purposes';
+import { tasksOf } from './tasks';
 
 const STEPS = '/-/admin/steps';
 
@@ -16,7 +19,16 @@ async function finish(): Promise<void> {
   go(STEPS, 'replace');
 }
 
-export function Progress({ tasks }: { tasks: Task[] }) {
+interface Props {
+  preset: Preset;
+  user: string;
+  organisation: Organisation | undefined;
+}
+
+export function Progress({ preset, user, organisation: typed }: Props) {
+  const [organisation, setOrganisation] = useState(typed);
+  const [attempts, setAttempts] = useState(0);
+  const tasks = tasksOf(preset, user, organisation);
   const [done, setDone] = useState(0);
   const [problem, setProblem] = useState<Why>();
   const runRest = async () => {
@@ -28,7 +40,18 @@ export function Progress({ tasks }: { tasks: Task[] }) {
     }
     await finish();
   };
-  useEffect(() => void runRest(), []);
+  useEffect(() => void runRest(), [attempts]);
+  // The site may have refused a name, which can then be corrected.
+  const retry = ({ channel, shown_name: shownName }: Values) => {
+    const corrected = {
+      ...(channel && { channel: channel.toLowerCase() }),
+      ...(shownName && { shownName }),
+    };
+    setOrganisation(organisation && { ...organisation, ...corrected });
+    setAttempts(attempts + 1);
+    return undefined;
+  };
+  const failed = tasks[done]?.name;
   return (
     <>
       <p role="status">{problem ? t.setupUnfinished : t.wait}</p>
@@ -44,9 +67,10 @@ export function Progress({ tasks }: { tasks: Task[] }) {
       {problem && (
         <>
           <Problem why={problem} />
-          <button type="button" class="btn main" onClick={() => void runRest()}>
-            {t.setupAgain}
-          </button>
+          <CustomForm button={t.setupAgain} send={retry} isDisposable>
+            {organisation && failed === 'channel' && <ChannelField value={organisation.channel} />}
+            {failed === 'organisation' && <ShownNameField value={organisation?.shownName} />}
+          </CustomForm>
           <a class="btn" href={STEPS}>
             {t.firstSteps}
           </a>

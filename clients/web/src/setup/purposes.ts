@@ -1,18 +1,22 @@
 // What a site can be for, and the settings that follow.
 import type { FirstSteps, Site } from '../net/api';
 
-export type Purpose = NonNullable<FirstSteps['purpose']>;
+type StoredPurpose = NonNullable<FirstSteps['purpose']>;
+export type Purpose = StoredPurpose | 'organisation';
 
 export interface Preset {
+  /** Selects the first steps. */
+  purpose: StoredPurpose;
   isPrivate: boolean;
   signup: Site['signup'];
   streamers: Site['streamers'];
 }
 
 const PRESETS: Record<Purpose, Preset> = {
-  community: { isPrivate: false, signup: 'open', streamers: 'everyone' },
-  streamer: { isPrivate: false, signup: 'open', streamers: 'chosen' },
-  school: { isPrivate: true, signup: 'invitation', streamers: 'chosen' },
+  community: { purpose: 'community', isPrivate: false, signup: 'open', streamers: 'everyone' },
+  streamer: { purpose: 'streamer', isPrivate: false, signup: 'open', streamers: 'chosen' },
+  organisation: { purpose: 'streamer', isPrivate: false, signup: 'open', streamers: 'chosen' },
+  school: { purpose: 'school', isPrivate: true, signup: 'invitation', streamers: 'chosen' },
 };
 
 export const PURPOSES = Object.keys(PRESETS) as Purpose[];
