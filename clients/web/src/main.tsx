@@ -37,6 +37,7 @@ import { message, toast } from './app/toast';
 import { Guard } from './audience/guard';
 import { followBrand } from './brand/brand';
 import { Footer } from './brand/parts';
+import './embed/messages/inbox';
 import { followClock } from './net/clock';
 import * as nodes from './net/nodes';
 import { askTime } from './net/site_server';

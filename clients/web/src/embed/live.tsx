@@ -12,6 +12,7 @@ import { t } from '../text';
 import { OfflineStage } from '../videos/offline';
 import { hasEnded, videosPath } from '../videos/requests';
 import { Frame, LeaveButton, Poster, type Framed } from './frame';
+import { useLiveMessages, useMessages } from './messages/use_messages';
 import { leaveVideo, playVideo } from './moves';
 import { isMutedBy } from './options';
 import { useFramedRaid } from './raid';
@@ -61,6 +62,8 @@ function Live({ name, channel, query, stream, failed }: LiveProps) {
   const page = `/${channel?.address ?? name}`;
   const isPlaying = watched?.stream.ready === true && isStarted.value;
   const raid = useFramedRaid(name, who, isPlaying && channel?.settings.chat_off !== true);
+  const broadcast = watched?.stream.broadcast;
+  useMessages(stream === undefined ? undefined : { channel: name, broadcast });
   const stage = () => {
     if (isPlaying) {
       return (
@@ -111,6 +114,7 @@ export function ChannelFrame({ video, first, ...framed }: Props) {
   const { name } = framed;
   const load = async (isRefresh: boolean) => (await api.stream(name, isRefresh)) ?? null;
   const { value: stream, failed } = useChannelState(name, load, LIVE_MS, first);
+  useLiveMessages(stream === undefined ? undefined : stream?.ready === true);
   if (!video) return <Live {...framed} stream={stream} failed={failed} />;
   const tools = stream ? (
     <button type="button" class="btn main lasting" onClick={watchLive}>

@@ -13,6 +13,7 @@ import { useTimeline } from '../player/use_timeline';
 import { t } from '../text';
 import { startOf } from '../text/forms';
 import { Frame, Poster, type Framed } from './frame';
+import { useMessages } from './messages/use_messages';
 import { isMutedBy } from './options';
 import { isStarted } from './start';
 
@@ -42,6 +43,7 @@ export function VideoFrame({ name, channel, query, id, tools, note, ended }: Vid
     return found ?? null;
   }, `${name}/${id}`);
   const timeline = useTimeline(name, video?.broadcast);
+  useMessages(video ? { channel: name, broadcast: id, durationMs: video.duration_ms } : undefined);
   const page = `/${name}/vod/${id}`;
   const isAllCut =
     timeline?.overview.value?.live === false && timeline.playable(0) > timeline.duration;
@@ -81,6 +83,8 @@ export function VideoFrame({ name, channel, query, id, tools, note, ended }: Vid
 
 export function ClipFrame({ name, channel, query, id }: Framed & { id: string }) {
   const { value: clip, failed } = useLoaded(async () => (await api.clip(name, id)) ?? null, id);
+  const facts = { broadcast: clip?.broadcast ?? undefined, durationMs: clip?.duration_ms };
+  useMessages(clip ? { channel: name, clip: id, ...facts } : undefined);
   const page = `/${name}/clip/${id}`;
   const stage = () => {
     if (clip === null) return <StageMessage title={t.noClip} />;

@@ -4,9 +4,10 @@ import { useLayoutEffect, useState } from 'preact/hooks';
 import { useLoaded, useTitle } from '../app/hooks';
 import type { Place } from '../app/router';
 import { takeFirst, type First } from '../app/state';
-import { pastOf } from '../audience/past';
+import { isListFrame, pastOf } from '../audience/past';
 import { Frame, type Framed } from '../embed/frame';
 import { ChannelFrame } from '../embed/live';
+import { useMessages } from '../embed/messages/use_messages';
 import { captionsOf } from '../embed/options';
 import { ClipFrame, VideoFrame } from '../embed/video';
 import { onlyAdvances } from '../home/positions';
@@ -66,6 +67,8 @@ export default function Embed(place: Place) {
     first.channel,
   ).value;
   useTitle(channelLabel(name, channel));
+  const showsList = channel && isListFrame(place) && !pastOf(place).broadcast;
+  useMessages(showsList ? { channel: name } : undefined);
   useLayoutEffect(keepPositionsUntilUsed, []);
   useLayoutEffect(() => void (askedCaptions.value = captionsOf(query)), []);
   if (channel === null || channel?.closed) {
