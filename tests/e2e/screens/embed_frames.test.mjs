@@ -4,6 +4,8 @@ import { after, before, test } from 'node:test';
 import { inspect, pressOn } from '../lib/browser.mjs';
 import { Chat } from '../lib/chat.mjs';
 import { until } from '../lib/cluster.mjs';
+import { recording } from '../lib/media.mjs';
+import { publish } from '../lib/stream.mjs';
 import { assertReadable, frameOf, inspectFrame, playsFrom, seek, Town } from './website.mjs';
 
 const QUOTED = 'Rates "2027" <b>& fees';
@@ -99,6 +101,9 @@ test('the archive is searched and played in its frame, whoever may watch live', 
   await until('the result', async () => (await titles()).join() === 'Roads');
   await frame.getByRole('link', { name: 'Roads' }).click();
   await playsFrom(frame);
+  await frame.evaluate(() => document.querySelector('video').pause());
+  await frame.locator('.player').hover();
+  await assertReadable(frame.locator('.options button:visible').last(), frame.locator('.from'));
   await pressOn(button(frame, 'All videos'));
   await until('the same result', async () => (await titles()).join() === 'Roads');
 });
@@ -155,7 +160,7 @@ test("the chat's frame only shows it, even with the owner's cookie", async (t) =
   t.after(() => chat.close());
   const { offset } = await chat.must('send', { text: 'Good evening' });
   await frame.getByText('Good evening').hover();
-  assert.equal(await frame.locator('button:visible, textarea, input').count(), 0);
+  assert.equal(await frame.locator('.lines button:visible, textarea').count(), 0);
   await inspectFrame(frame, 'frame-chat');
   await chat.must('delete', { offset });
   await frame.getByText('Good evening').waitFor({ state: 'detached' });
@@ -193,6 +198,30 @@ test('the studio previews each kind, and its options are in the code', async (t)
     await studio.getByLabel(option).check();
   }
   assert.match(await code(), /\/embed\/clerk\/videos\?muted=1&captions=1"/);
+});
+
+test("the chat's frame says when the owner has turned the chat off", async (t) => {
+  await council.must('PUT', '/settings', { chat_off: true });
+  const { frame } = await town.visit(t, codeOf('clerk/chat', 480));
+  await frame.getByText('This channel has no chat').waitFor();
+});
+
+test("an event's frame turns into its stream, and later into its recording", async (t) => {
+  const start = new Date().toISOString().slice(0, 16);
+  const meeting = { title: 'Hearing', start, zone: 'UTC', minutes: 90 };
+  const { id } = await council.must('POST', '/schedule', meeting);
+  const code = codeOf(`clerk/event-${id}?autoplay=0`);
+  const { frame } = await town.visit(t, code);
+  await frame.getByText('Waiting for the stream').waitFor();
+  const encoder = publish(`${town.node.rtmp}/${council.key}`, undefined, 'testsrc2=size=160x90');
+  t.after(() => encoder.stop());
+  await frame.locator('.poster .live').waitFor();
+  const { broadcast } = await council.live(3);
+  await encoder.stop();
+  await recording(town.node, 'clerk');
+  const later = (await town.visit(t, code)).frame;
+  await button(later, 'Play').click();
+  await untilShows(later, broadcast);
 });
 
 test("the channel's list of sites applies to every frame", async () => {

@@ -20,6 +20,7 @@ export interface Framed {
 }
 
 interface FrameProps {
+  /** '': there is no such channel. */
   name: string;
   channel: ChannelFacts | undefined;
   /** The page of the site that shows the same. */
@@ -34,13 +35,13 @@ interface FrameProps {
 }
 
 export function Frame({ name, channel, page, isPlaying, tools, hasHeading, children }: FrameProps) {
-  const label = t.onWeir(channelLabel(name, channel), siteName());
+  const label = name ? t.onWeir(channelLabel(name, channel), siteName()) : siteName();
   return (
     <main id="main" class={isPlaying ? 'embed playing' : 'embed'}>
       {!hasHeading && <h1 class="sr">{label}</h1>}
       <div class="frame-bar">
         <a class="btn from" href={page} target="_blank" rel="noopener">
-          <ChannelAvatar name={name} of={channel} size="s" />
+          {name && <ChannelAvatar name={name} of={channel} size="s" />}
           <span class="one">{label}</span>
         </a>
         {tools}
@@ -53,7 +54,7 @@ export function Frame({ name, channel, page, isPlaying, tools, hasHeading, child
 export function LeaveButton({ label }: { label: string }) {
   return (
     <button type="button" class="btn" onClick={leaveVideo}>
-      {label}
+      <span class="one">{label}</span>
     </button>
   );
 }

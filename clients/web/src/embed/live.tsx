@@ -118,7 +118,7 @@ export function ChannelFrame({ video, first, ...framed }: Props) {
   if (!video) return <Live {...framed} stream={stream} failed={failed} />;
   const tools = stream ? (
     <button type="button" class="btn main lasting" onClick={watchLive}>
-      {t.watchLiveNow}
+      <span class="one">{t.watchLiveNow}</span>
     </button>
   ) : (
     <LeaveButton label={t.leaveVideo} />

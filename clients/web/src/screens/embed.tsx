@@ -74,7 +74,7 @@ export default function Embed(place: Place) {
   if (channel === null || channel?.closed) {
     const [title, text] = channel ? [t.closed, t.closedText] : [t.noChannel, undefined];
     return (
-      <Frame name={name} channel={undefined} page="/">
+      <Frame name="" channel={undefined} page="/">
         <StageMessage title={title} text={text} />
       </Frame>
     );
