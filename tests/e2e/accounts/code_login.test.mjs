@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { fakeClock } from '../lib/clock.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
-import { answer, approvedBy, check, Device } from '../lib/code_login.mjs';
 import { restartAll } from '../lib/homes.mjs';
 import { Member, OPEN_SITE, PASSWORD } from '../lib/members.mjs';
 import { counted } from '../lib/metrics.mjs';
+import { answer, approvedBy, check, Device } from './device.mjs';
 
 let cluster;
 before(async () => {

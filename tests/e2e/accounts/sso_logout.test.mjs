@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { constants, createHmac, randomUUID, sign } from 'node:crypto';
 import { after, before, test } from 'node:test';
 import { Cluster, until } from '../lib/cluster.mjs';
-import { approvedBy } from '../lib/code_login.mjs';
 import { Company, makeKey } from './company.mjs';
+import { approvedBy } from './device.mjs';
 
 const EVENT = 'http://schemas.openid.net/event/backchannel-logout';
 let cluster, company;

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { inspect, launch, openAs } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
-import { answer, Device, TV_AGENT } from '../lib/code_login.mjs';
 import { Member, OPEN_SITE, PASSWORD } from '../lib/members.mjs';
+import { answer, Device, TV_AGENT } from '../accounts/device.mjs';
 
 const TV = { userAgent: TV_AGENT, viewport: { width: 1920, height: 1080 } };
 const PHONE = { viewport: { width: 390, height: 750 }, hasTouch: true, isMobile: true };
@@ -45,7 +45,7 @@ test('a phone logs in, returns to the code from the QR code, and confirms it', a
 
   const phone = await open(t, undefined, `/-/link?code=${code}`, PHONE);
   await phone.locator('[name=name]').fill('ann');
-  assert.equal(await button(phone, 'Log in with a code').count(), 0);
+  assert.equal(await button(phone, 'Use a code instead').count(), 0);
   await phone.locator('[name=password]').fill(PASSWORD);
   await phone.keyboard.press('Enter');
   await phone.getByText('Chrome, LG TV').waitFor();
@@ -120,7 +120,7 @@ test('a desktop offers the code, and replaces one that has expired', async (t) =
   const page = await open(t, undefined, '/-/login');
   const expired = { status: 400, json: { error: 'expired_token', message: '' } };
   await page.route(/code\/poll$/, (route) => route.fulfill(expired), { times: 1 });
-  await page.use('Log in with a code');
+  await page.use('Use a code instead');
   await newCodeOn(page, await codeOn(page));
   await inspect(page, 'code-desktop');
   await page.use('Log in another way');
@@ -131,6 +131,6 @@ test('the screen says when an upgrade is not finalized', async (t) => {
   const page = await open(t, undefined, '/-/login');
   const refusal = { status: 409, json: { error: 'not_finalized', message: '' } };
   await page.route(/login\/code$/, (route) => route.fulfill(refusal));
-  await page.use('Log in with a code');
+  await page.use('Use a code instead');
   await page.getByText('has finished an upgrade').waitFor();
 });

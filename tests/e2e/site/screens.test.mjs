@@ -54,7 +54,7 @@ const SCREENS = {
     ['api', '/-/api', '.directory li'],
     ['api-operation', '/-/api/chat/banUser', '.example'],
     ['signup', '/-/signup', '.site-consent'],
-    ['code', '/-/login', '.user-code', press('codeLogIn')],
+    ['code', '/-/login', '.user-code', press('codeOffer')],
     ['join', '/-/join', '.note.warn'],
     ['password', '/layla', 'input[type=password]'],
     ['report', '/mara', 'dialog form', report],

@@ -130,7 +130,7 @@ function WithCredentials({ query, change }: Props) {
       {!known?.sso_managed && providerButton}
       {!approvesCode(query) && (
         <button type="button" class="btn full" onClick={change}>
-          {t.codeLogIn}
+          {t.codeOffer}
         </button>
       )}
       <p class="row wrap">

@@ -1,5 +1,5 @@
 // A device that logs in with a code.
-import { Member } from './members.mjs';
+import { Member } from '../lib/members.mjs';
 
 export const TV_AGENT =
   'Mozilla/5.0 (Web0S; Linux/SmartTV) AppleWebKit/537.36 Chrome/120.0.0.0 Safari/537.36';
