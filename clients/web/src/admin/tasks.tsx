@@ -13,7 +13,7 @@ const MINUTE_MS = 60_000;
 const NAME_LENGTH_MAX = 25;
 
 function age(ms: number): string {
-  return ms < MINUTE_MS ? `${number(Math.floor(ms / 1000))} ${t.seconds}` : since(0, ms);
+  return ms < MINUTE_MS ? t.withUnit(number(Math.floor(ms / 1000)), t.seconds) : since(0, ms);
 }
 
 function Words({ text }: { text: string }) {

@@ -149,21 +149,21 @@ export function ago(ms: number, now = siteTime()): string {
 /** "30 s", "5 min", "1 h", "7 days": whole units. */
 export function span(seconds: number): string {
   if (seconds > 0 && seconds % DAY === 0) return t.daysLong(seconds / DAY);
-  if (seconds % HOUR === 0) return `${number(seconds / HOUR)} ${t.hours}`;
+  if (seconds % HOUR === 0) return t.withUnit(number(seconds / HOUR), t.hours);
   return seconds % MINUTE === 0
-    ? `${number(seconds / MINUTE)} ${t.minutes}`
-    : `${number(seconds)} ${t.seconds}`;
+    ? t.withUnit(number(seconds / MINUTE), t.minutes)
+    : t.withUnit(number(seconds), t.seconds);
 }
 
 /** "12 min", "3 h 5 min", "12 d": how long something has been going on. */
 export function since(ms: number, now = siteTime()): string {
   const minutes = Math.max(1, Math.floor((now - ms) / 60_000));
-  if (minutes < 60) return `${number(minutes)} ${t.minutes}`;
+  if (minutes < 60) return t.withUnit(number(minutes), t.minutes);
   const hours = Math.floor(minutes / 60);
-  if (hours >= 48) return `${number(Math.floor(hours / 24))} ${t.days}`;
+  if (hours >= 48) return t.withUnit(number(Math.floor(hours / 24)), t.days);
   return minutes % 60 === 0
-    ? `${number(hours)} ${t.hours}`
-    : `${number(hours)} ${t.hours} ${number(minutes % 60)} ${t.minutes}`;
+    ? t.withUnit(number(hours), t.hours)
+    : t.twoUnits(t.withUnit(number(hours), t.hours), t.withUnit(number(minutes % 60), t.minutes));
 }
 
 export function languageName(code: string): string {

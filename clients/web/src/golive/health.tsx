@@ -3,6 +3,7 @@ import { useLoaded } from '../app/hooks';
 import { ask, askAt, usualOrigin, type StreamHealth } from '../net/api';
 import { Icon } from '../parts/icon';
 import { later } from '../parts/later';
+import { tenths } from '../app/format';
 import { t } from '../text';
 import { HoldNote } from './hold';
 
@@ -68,7 +69,7 @@ export function EncoderNote({
 
 function Advice({ code, level, value = 0 }: NonNullable<StreamHealth['advice']>[number]) {
   const isGood = level === 'good';
-  const text = isGood ? t.adviceGood[code] : t.adviceBad[code]?.((value ?? 0).toFixed(1));
+  const text = isGood ? t.adviceGood[code] : t.adviceBad[code]?.(tenths(value ?? 0));
   const alarm = level === 'warn' ? 'warm' : 'bad';
   if (!text) return null;
   return (
@@ -131,7 +132,7 @@ export function Health({ measured }: { measured: StreamHealth }) {
       <p class="muted small num" dir="ltr">
         {video &&
           `${video.width}×${video.height}, ${Math.round(video.frame_rate)}/s, ${video.codec}, `}
-        {(bitrate / 1e6).toFixed(1)} Mbit/s{encoder && `, ${encoder}`}
+        {tenths(bitrate / 1e6)} Mbit/s{encoder && `, ${encoder}`}
       </p>
     </div>
   );

@@ -26,7 +26,7 @@ function Share({ share, figures }: { share: number; figures: RecentPlayback }) {
     [t.playerErrors, number(errors)],
   ];
   if (startMs !== null)
-    rows.push([t.startTime, `${number(Math.round(startMs / 100) / 10)} ${t.seconds}`]);
+    rows.push([t.startTime, t.withUnit(number(Math.round(startMs / 100) / 10), t.seconds)]);
   return (
     <>
       <p>

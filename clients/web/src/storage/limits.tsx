@@ -29,7 +29,8 @@ function Storage({ channel, limits: l }: { channel: string; limits: StorageUse }
       <p>
         {t.videosTab}: {size(l.counted_bytes ?? l.bytes)} · {t.clips}: {size(l.clip_bytes)}
         {l.quota_mib > 0 && ` · ${t.siteLimit}: ${size(l.quota_mib * MIB)}`}
-        {l.cluster_retain_days > 0 && ` · ${t.siteLimit}: ${l.cluster_retain_days} ${t.days}`}
+        {l.cluster_retain_days > 0 &&
+          ` · ${t.siteLimit}: ${t.withUnit(l.cluster_retain_days, t.days)}`}
       </p>
       {cached + originals > 0 && (
         <p class="muted small">{t.besideLimits(size(cached), size(originals))}</p>

@@ -3,6 +3,7 @@ import { useId, useLayoutEffect, useRef } from 'preact/hooks';
 import { LiveAudienceNote } from '../audience/note';
 import { Switch } from '../parts/field';
 import { Icon } from '../parts/icon';
+import { tenths } from '../app/format';
 import { t } from '../text';
 import { QUALITIES, type Capture } from './capture/capture';
 import { phase } from './state';
@@ -26,7 +27,7 @@ export function Preview({ open }: Props) {
       </span>
       {phase.value === 'live' && !!bps && (
         <span class="mark">
-          <bdi>{(bps / 1e6).toFixed(1)} Mbit/s</bdi>
+          <bdi>{tenths(bps / 1e6)} Mbit/s</bdi>
         </span>
       )}
     </div>

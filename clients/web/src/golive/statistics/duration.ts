@@ -10,11 +10,13 @@ export function duration(ms: number): string {
   const seconds = Math.round(ms / 1000);
   const minutes = Math.floor(seconds / 60);
   const hours = Math.floor(minutes / 60);
-  const rest = (count: number, unit: string) => (count > 0 ? ` ${number(count)} ${unit}` : '');
-  if (hours >= 100) return `${number(hours)} ${t.hours}`;
-  if (hours > 0) return `${number(hours)} ${t.hours}${rest(minutes % 60, t.minutes)}`;
-  if (minutes > 0) return `${number(minutes)} ${t.minutes}${rest(seconds % 60, t.seconds)}`;
-  return `${number(seconds)} ${t.seconds}`;
+  const one = (count: number, unit: string) => t.withUnit(number(count), unit);
+  const two = (larger: string, count: number, unit: string) =>
+    count > 0 ? t.twoUnits(larger, one(count, unit)) : larger;
+  if (hours >= 100) return one(hours, t.hours);
+  if (hours > 0) return two(one(hours, t.hours), minutes % 60, t.minutes);
+  if (minutes > 0) return two(one(minutes, t.minutes), seconds % 60, t.seconds);
+  return one(seconds, t.seconds);
 }
 
 /** The unit for a chart whose highest bar is `longestMs`. */

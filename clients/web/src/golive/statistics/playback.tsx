@@ -13,7 +13,7 @@ export interface Column {
 const NONE = '–';
 
 function seconds(ms: number | null): string {
-  return ms === null ? NONE : `${number(Math.round(ms / 100) / 10)} ${t.seconds}`;
+  return ms === null ? NONE : t.withUnit(number(Math.round(ms / 100) / 10), t.seconds);
 }
 
 function percent(share: number | undefined, maximumFractionDigits: number): string {

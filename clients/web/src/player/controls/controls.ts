@@ -422,6 +422,6 @@ export class Controls {
     }
     this.latency.textContent = behind
       ? t.behind(clock(seconds))
-      : `${tenths(seconds)} ${t.seconds}`;
+      : t.withUnit(tenths(seconds), t.seconds);
   }
 }

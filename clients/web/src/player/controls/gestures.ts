@@ -102,7 +102,7 @@ export class Gestures {
 
   private showSkipped(side: Side, seconds: number): void {
     const { feedback } = this;
-    const text = h('span', {}, `${number(seconds)} ${t.seconds}`);
+    const text = h('span', {}, t.withUnit(number(seconds), t.seconds));
     replace(feedback, icon(side > 0 ? 'forward' : 'back'), text);
     feedback.classList.toggle('ahead', side > 0);
     feedback.hidden = false;

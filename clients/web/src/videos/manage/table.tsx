@@ -27,7 +27,7 @@ function GapsNote({ ms = 0 }: { ms?: number }) {
 /** Without an audience of its own, a video has its channel's, which may not be everybody. */
 function Visibility({ video }: { video: Broadcast }) {
   if (video.draft) return <span class="mark">{t.uploadDraft}</span>;
-  return <>{video.audience ? t.audiences[video.audience] : t.uploadPublished}</>;
+  return <>{video.audience ? t.audiences[video.audience] : t.videoIsPublished}</>;
 }
 
 function Row({
