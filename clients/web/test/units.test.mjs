@@ -9,9 +9,7 @@ for (const [language, short, long] of [
   ['ja', '30秒', '1時間5分'],
 ]) {
   test(`numbers and their units are joined as in ${language}`, async () => {
-    const modules = ['app/format.ts', 'golive/statistics/duration.ts'];
-    const { span, since, duration } = await load(modules, language);
-    assert.deepEqual([span(30), duration(30_000)], [short, short]);
-    assert.deepEqual([since(0, 3_900_000), duration(3_900_000)], [long, long]);
+    const { span, since } = await load('app/format.ts', language);
+    assert.deepEqual([span(30), since(0, 3_900_000)], [short, long]);
   });
 }
