@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { focusOn, inspect, launch, openAs } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
-import { SMALL } from '../lib/recording.mjs';
+import { Member, OPEN_SITE } from '../lib/members.mjs';
 import { H264, makeFile, uploader } from '../uploads/upload.mjs';
 import {
   choose,
@@ -25,7 +25,7 @@ const SPATIAL = ['--enable-spatial-navigation', '--blink-settings=spatialNavigat
 let cluster, browser, node, club;
 const ids = {};
 before(async () => {
-  cluster = await Cluster.start(`${SMALL}\nmedia.ladder = none\n`);
+  cluster = await Cluster.start(`${OPEN_SITE}\nmedia.ladder = none\n`);
   [node] = cluster.nodes;
   browser = await launch();
   club = await uploader(cluster, 'club');
@@ -76,11 +76,17 @@ async function look(page, name) {
 }
 
 test('a viewer with a remote logs in, finds a video and watches it in full screen', async (t) => {
-  await cluster.create('/api/admin/users', { name: 'lou' });
-  const { token } = await cluster.create('/api/admin/users/lou/tokens', { scopes: ['session'] });
-  const page = await openAs(t, browser, node, { name: 'lou', token }, '/', TIZEN);
+  const page = await open(t, '/');
   await link(page, 'Sails').waitFor();
   await look(page, 'home');
+
+  await choose(page, link(page, 'Log in'));
+  const code = await page.locator('.user-code').innerText();
+  await look(page, 'login');
+  const lou = await Member.join(cluster, 'lou');
+  const phone = await openAs(t, browser, node, lou, `/-/link?code=${code}`);
+  await button(phone, 'Yes, log in this device').click();
+  await link(page, 'Knots').waitFor(); // it is only for users
 
   await spell(page, page.getByRole('searchbox'), 'knots');
   await getsFocus(link(page, 'Knots'));

@@ -6,6 +6,8 @@ import { gap, isVertical, type Direction } from './geometry';
 import { boxOf, controlsIn, MENU, nextControl, PICTURE, stageOf } from './targets';
 
 const SLIDER = '[type=range], [role=slider]';
+/** In a row of its own, so nobody needs to pass it sideways. */
+export const SEEK_BAR = '.player:not(.compact) .seek *';
 /** They need arrows for their value, but only after Enter: otherwise nobody could pass them. */
 export const ADJUSTABLE = `${SLIDER}, [type^=date], [type=time]`;
 /** These lists move by themselves, and leave the arrow alone at their ends. */
@@ -40,7 +42,7 @@ function scrolls(element: Element, direction: Direction): boolean {
 /** Whether the focused element gets the arrow. */
 export function keepsArrow(at: Element, direction: Direction): boolean {
   if (at === adjusted) return !isVertical(direction) || !at.matches(SLIDER);
-  if (at.matches(`${PICTURE}:not(.mini *), .seek *`)) return !isVertical(direction);
+  if (at.matches(`${PICTURE}, ${SEEK_BAR}`)) return !isVertical(direction);
   return isTextField(at) ? movesCaret(at, direction) : scrolls(at, direction);
 }
 
@@ -70,7 +72,7 @@ function nextFrom(at: Element, direction: Direction): HTMLElement | undefined {
     return (leadsInside && firstButtonOf(at)) || next;
   }
   if (direction === 'Up' && !(next && stage.contains(next))) return controlOf(stage, PICTURE);
-  return at.matches('.seek *') && direction === 'Down' ? controlOf(stage, PLAY) : next;
+  return at.matches(SEEK_BAR) && direction === 'Down' ? controlOf(stage, PLAY) : next;
 }
 
 /** Asks for the next page of the screen's last list. Earlier lists would push it out of reach. */

@@ -14,6 +14,7 @@ export function movesCaret(field: TextField, direction: Direction): boolean {
   if (isVertical(direction) && field.type !== 'textarea') return false;
   const { selectionStart: start, selectionEnd: end, value } = field;
   if (start === null || field.readOnly) return false; // addresses and numbers hide their caret
+  if (field.inputMode === 'none') return false; // the on-screen keyboard edits it
   const isRtl = getComputedStyle(field).direction === 'rtl';
   const isBackward = direction === 'Up' || direction === (isRtl ? 'Right' : 'Left');
   if (!isVertical(direction)) return start !== end || start !== (isBackward ? 0 : value.length);

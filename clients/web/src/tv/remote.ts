@@ -6,6 +6,7 @@ import {
   followScrolling,
   isAdjusting,
   keepsArrow,
+  SEEK_BAR,
   steer,
   toggleAdjusting,
   triesArrow,
@@ -33,7 +34,7 @@ function onArrow(e: KeyboardEvent): void {
 /** A remote control has no space bar. False if Enter does what it always does. */
 function pressEnter(at: HTMLElement): boolean {
   if (at.matches('[type=checkbox], [type=radio]')) at.click();
-  else if (at.matches('.seek *')) pressMediaKey('toggle');
+  else if (at.matches(SEEK_BAR)) pressMediaKey('toggle');
   else if (at.matches(ADJUSTABLE)) toggleAdjusting(at);
   else if (at.matches(PICTURE)) moveFocus(firstButtonOf(at) ?? at);
   else return false;

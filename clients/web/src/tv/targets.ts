@@ -48,7 +48,7 @@ export function controlsIn(scope: Element): HTMLElement[] {
 
 /** The player's place, if the element is in it. It may have buttons that lie over the picture. */
 export function stageOf(element: Element): Element | undefined {
-  const stage = element.closest('.mini') ?? element.closest('.stage');
+  const stage = element.closest('.stage');
   return stage?.querySelector(PICTURE) ? stage : undefined;
 }
 
@@ -79,7 +79,7 @@ function nextAmong(from: Element, box: DOMRect, targets: Target[], direction: Di
   if (isVertical(direction)) {
     // A column beside this one, such as the chat, is no detour on the way down.
     const isOnTheWay = (target: Target) => offset(box, regionBox(target) ?? box, direction) < 0;
-    const others = targets.filter(({ element }) => !entered(from, element)?.matches('aside'));
+    const others = targets.filter(({ element }) => !entered(from, element)?.matches('.chat'));
     return nextIn(box, targets.filter(isOnTheWay), direction) ?? nextIn(box, others, direction);
   }
   const isInLine = (other: DOMRect | undefined) =>
