@@ -49,7 +49,7 @@ export async function reach(page, locator) {
     if (!arrow) return;
     await press(page, arrow);
     way.push(
-      `${arrow}: ${await page.evaluate(() => document.activeElement.outerHTML.slice(0, 70))}`,
+      `${arrow}: ${await locator.evaluate(() => document.activeElement.outerHTML.slice(0, 70))}`,
     );
   }
   assert.fail(`${locator} was not reached:\n${way.slice(0, 12).join('\n')}`);

@@ -16,6 +16,7 @@ import {
   spell,
   TIZEN,
 } from './remote.mjs';
+import { frameOf, Town } from './website.mjs';
 
 const [TIZEN_BACK, WEBOS_BACK, PLAY, PAUSE, FORWARD] = [10009, 461, 415, 19, 417];
 /** With the two long videos, more than one page of cards. */
@@ -25,7 +26,7 @@ const SPATIAL = ['--enable-spatial-navigation', '--blink-settings=spatialNavigat
 let cluster, browser, node, club;
 const ids = {};
 before(async () => {
-  cluster = await Cluster.start(`${OPEN_SITE}\nmedia.ladder = none\n`);
+  cluster = await Cluster.start(OPEN_SITE);
   [node] = cluster.nodes;
   browser = await launch();
   club = await uploader(cluster, 'club');
@@ -246,4 +247,25 @@ test('with the browser’s spatial navigation, nothing traps the arrows', async 
   await reach(page, page.getByRole('combobox'));
   await reach(page, link(page, 'Sails'));
   assert.ok(page.url().endsWith('/club/videos') && !(await isTv(page)));
+});
+
+test('spatial navigation leads into a small frame, to its buttons, and out again', async (t) => {
+  const source = `${node.http}/embed/club/${ids.Sails}`;
+  const http = await new Town().website(
+    t,
+    `<p><a href="#a">Above</a></p><iframe title="Sails" src="${source}" width="480" height="270">
+    </iframe><p><a href="#b">Below</a></p>`,
+  );
+  const spatial = await launch(undefined, SPATIAL);
+  const page = await openAs(t, spatial, { http }, undefined, '/', SCREEN);
+  t.after(() => spatial.close());
+  const frame = await frameOf(page);
+  await plays(frame);
+  const pressUntil = (key, locator) =>
+    until(`${key} leads to ${locator}`, () => press(page, key).then(() => hasFocus(locator)));
+  await pressUntil('Down', link(page, 'Above'));
+  await pressUntil('Down', control(frame, /pause/i));
+  await reach(page, control(frame, /full screen/i));
+  await pressUntil('Down', link(page, 'Below'));
+  await pressUntil('Up', link(page, 'Above'));
 });

@@ -84,6 +84,13 @@ function loadMoreNear(at: Element): void {
   if (isLast && gap(boxOf(at), boxOf(more), 'Down') < innerHeight) more.click();
 }
 
+/** The browser's navigation would lead into the picture again, instead of out of the frame. */
+function hideContentOnce(picture: Element): void {
+  const parts = [...picture.querySelectorAll(':scope > :not([inert])')];
+  for (const part of parts) part.toggleAttribute('inert', true);
+  setTimeout(() => parts.forEach((part) => part.toggleAttribute('inert', false)));
+}
+
 /** False if the browser should act: it scrolls, or leaves a frame. */
 export function steer(direction: Direction, isRepeated: boolean): boolean {
   if (hasLostFocus()) {
@@ -93,6 +100,7 @@ export function steer(direction: Direction, isRepeated: boolean): boolean {
   const at = document.activeElement!;
   const next = nextFrom(at, direction);
   if (!next && at.closest(MENU)) return isRepeated || closeWithEscape();
+  if (!next && at.matches(PICTURE)) hideContentOnce(at);
   if (!next) return at.matches('input, select');
   const view = { top: 0, right: innerWidth, bottom: innerHeight, left: 0 };
   const jump = LONGEST_JUMP * innerHeight;
