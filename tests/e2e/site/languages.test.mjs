@@ -121,7 +121,7 @@ test('an invalid field is explained with its label and limit', async (t) => {
   const ida = await join(cluster, 'ida');
   await ida.must('POST', '/api/channels', {});
   [, ida.token] = ida.cookie.split('=');
-  const expected = { de: /: Verwende höchstens 140 Zeichen/, ja: /：140文字以内/ };
+  const expected = { de: /: Verwende höchstens 140 Zeichen/, ja: /: 140文字以内/ };
   for (const [locale, text] of Object.entries(expected)) {
     const page = await openAs(t, browser, node, ida, '/-/go-live', { locale });
     const title = page.locator('[name=title]').first();
