@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { load } from './load.mjs';
 
 globalThis.location = new URL('https://live.example.org/');
+globalThis.document = { documentElement: { lang: 'en' } };
 
 for (const [language, short, long] of [
   ['en', '30 s', '1 h 5 min'],
