@@ -11,7 +11,7 @@ const PHONE = { width: 390, height: 844 };
 const NOBODY_LIVE = {
   'en-GB': 'Nobody is live right now',
   'de-AT': 'Gerade ist niemand live',
-  'es-MX': 'Nadie está en vivo ahora',
+  'es-MX': 'Nadie está en directo ahora',
   'fr-CA': 'Personne n’est en direct',
   'pt-BR': 'Ninguém está ao vivo agora',
   'ar-EG': 'لا أحد يبث الآن',
