@@ -85,7 +85,6 @@ test('mouse and keyboard', async (t) => {
     until('blocking reload', () => asked.some((u) => /\.m3u8\?.*_HLS_msn=\d+/.test(u))),
   );
   await t.test('a slow press on a button counts', async () => {
-    const { muted } = await media(page);
     const { x, y } = await page.locator('.mute-button').boundingBox();
     await page.mouse.move(x + 9, y - 99); // the controls show while the mouse moves
     await page.mouse.move(x + 9, y + 9);
@@ -100,7 +99,7 @@ test('mouse and keyboard', async (t) => {
         }),
     );
     await page.mouse.up();
-    await until('muted or not', async () => (await media(page)).muted === !muted);
+    await page.getByLabel('Mute (m)', { exact: true }).waitFor(); // it had become "Unmute"
   });
   await t.test(
     'a double click toggles full screen without a pause, a single one pauses',
