@@ -1,4 +1,4 @@
-// A chat that its owner has turned off, and typed names of emotes, on each path that takes messages.
+// A chat that is turned off, and typed names of emotes, on each path that takes messages.
 import assert from 'node:assert/strict';
 import { appendFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';

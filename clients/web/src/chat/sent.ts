@@ -11,7 +11,7 @@ export class SentLines {
     this.at = -1;
   }
 
-  /** The next text for a box that has `typed`. undefined: there is none, or a draft would be lost. */
+  /** The next text for a box with `typed`. undefined: none, or a draft would be lost. */
   step(typed: string, direction: 'older' | 'newer'): string | undefined {
     if (typed === '') this.at = -1;
     else if (typed !== this.lines[this.at]) return undefined;
