@@ -122,6 +122,7 @@ test('a viewer replies, completes, picks emotes, stakes points, mutes and follow
   await page.tool('left pier', 'More about yuki');
   await pressOn(page.getByLabel('Mute for me'), 'Space');
   await page.line('left pier').waitFor({ state: 'hidden' });
+  await page.keyboard.press('Escape'); // a raid moves nobody who has a dialog open
   await owner.must('raid', { channel: 'friend' });
   await page.waitForURL('**/friend');
   assert.match(studio.url(), /dock\/mara/);
