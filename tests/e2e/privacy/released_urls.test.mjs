@@ -55,6 +55,8 @@ test('before the finalization, a transfer ends them, and new ones skip a test', 
   await choose('live', CLASS);
   assert.equal(await isDraft(), true);
   assert.match((await mara.ask('POST', '/alerts/address', {})).message, /finalize/);
+  assert.match((await mara.ask('PUT', '/alerts/sounds/tip', Buffer.from('x'))).message, /finalize/);
+  assert.equal((await mara.ask('PUT', '/settings', { alert_tip: 'sound=coin' })).status, 503);
 });
 
 test('afterwards, they cover wider audiences and no narrower one', async () => {
