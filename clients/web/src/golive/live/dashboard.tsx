@@ -1,11 +1,10 @@
 // The studio's first page. While the channel is offline, it prepares a broadcast. During a show, it
 // is one screen (style/show.css). Both have the same elements, so chat and camera keep running.
-import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 import { useLoaded } from '../../app/hooks';
 import { me } from '../../app/session';
 import { hasUnsaved } from '../../app/unsaved';
 import { LiveAudienceNote } from '../../audience/note';
-import { useRoom } from '../../chat/hooks';
 import type { RoomState } from '../../chat/state';
 import { channel, stream, type Stream } from '../../net/api';
 import { Room } from '../../parts/room';
@@ -32,13 +31,6 @@ function Picture({ stream, isHeld }: { stream: Stream | null | undefined; isHeld
   if (stream === null)
     return <StageMessage title={t.waitingForPicture} text={t.pressStart} isBusy />;
   return <StageMessage title={t.starting} isBusy />;
-}
-
-/** A channel without a chat still raids, and is raided. */
-function HiddenRoom({ name, joined }: { name: string; joined(room: RoomState | undefined): void }) {
-  const room = useRoom(name);
-  useLayoutEffect(() => joined(room), [room]);
-  return null;
 }
 
 /** The show replaces the form for the title, so it waits until edits there are saved. */
@@ -90,15 +82,12 @@ export function Dashboard({ name }: { name: string }) {
             chart={chart}
             changed={loaded.again}
           />
-          {known?.settings.chat_off ? (
-            <HiddenRoom name={name} joined={setRoom} />
-          ) : (
-            <Room
-              channel={name}
-              owner={known?.owner ?? ''}
-              options={{ panel: (panel) => setRoom(panel.state) }}
-            />
-          )}
+          <Room
+            channel={name}
+            owner={known?.owner ?? ''}
+            isOff={known?.settings.chat_off}
+            options={{ panel: (panel) => setRoom(panel.state) }}
+          />
         </div>
         {chart && <div class="show-chart">{chart}</div>}
         {hasForms && known && <About channel={known} saved={loaded.again} />}
