@@ -1,24 +1,12 @@
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vite';
 import { manualChunks } from './tools/chunks';
+import { emoji } from './tools/emoji';
 import { library } from './tools/library/plugin';
 import { texts } from './tools/texts/plugin.mjs';
 
 // `npm run dev` shows the page against a running node: WEIR_NODE=http://127.0.0.1:8081.
 const node = process.env.WEIR_NODE ?? 'http://127.0.0.1:8081';
-
-// Keeps only each emoji and its name. Many systems have no pictures for versions above 15.
-const emoji = {
-  name: 'emoji',
-  enforce: 'pre' as const,
-  transform(json: string, id: string) {
-    if (!id.endsWith('/data-by-emoji.json')) return undefined;
-    const all = Object.entries<{ slug: string; emoji_version: string }>(JSON.parse(json)).filter(
-      ([, e]) => Number(e.emoji_version) <= 15,
-    );
-    return JSON.stringify([all.map(([text]) => text), all.map(([, e]) => e.slug)]);
-  },
-};
 
 // Size checks find the player by its name, which a small chunk that is joined to it would replace.
 function chunkFileNames({ moduleIds }: { moduleIds: string[] }) {

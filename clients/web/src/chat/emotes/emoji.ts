@@ -14,7 +14,7 @@ export async function loadEmoji(): Promise<boolean> {
       import('unicode-emoji-json/data-by-emoji.json'),
       import('./catalog'),
     ]);
-    // vite.config.ts has shortened the file.
+    // tools/emoji.ts has shortened the file.
     const [texts, names] = file.default as unknown as [string[], string[]];
     catalog.value ??= catalogOf(texts, names);
     return true;
