@@ -195,7 +195,10 @@ test('a channel without a chat has no poll, and still raids', async (t) => {
   await startEncoder(t, 'council');
   const page = await openAs(t, browser, node, owner, '/-/go-live/council', LAPTOP);
   await assertOneScreen(page, [button(page, 'Title and category'), button(page, 'Raid')]);
-  assert.equal((await page.locator('.chat:visible').count()) + (await button(page, 'Poll').count()), 0);
+  assert.equal(
+    (await page.locator('.chat:visible').count()) + (await button(page, 'Poll').count()),
+    0,
+  );
   await inspect(page, 'show-no-chat');
   const dock = await openAs(t, browser, node, other.owner, '/dock/county');
   await chatLoaded(dock);

@@ -5,6 +5,7 @@ import { useLoaded } from '../../app/hooks';
 import { me } from '../../app/session';
 import { hasUnsaved } from '../../app/unsaved';
 import { LiveAudienceNote } from '../../audience/note';
+import { isChatOff } from '../../chat/off';
 import type { RoomState } from '../../chat/state';
 import { channel, stream, type Stream } from '../../net/api';
 import { Room } from '../../parts/room';
@@ -85,7 +86,7 @@ export function Dashboard({ name }: { name: string }) {
           <Room
             channel={name}
             owner={known?.owner ?? ''}
-            isOff={known?.settings.chat_off}
+            isOff={isChatOff(known)}
             options={{ panel: (panel) => setRoom(panel.state) }}
           />
         </div>
