@@ -169,6 +169,7 @@ struct new_session {
     struct device device;
     const uint8_t *sso_session; /* its hash; NULL: none */
     bool is_approved;           /* by another session, in place of the user's credentials */
+    int64_t expires_ms;         /* 0: after SESSION_DAYS */
 };
 
 /* Returns the token, which belongs to the request. NULL: the request is answered. */
@@ -186,7 +187,8 @@ static const char *issue_token(struct api_request *req, struct new_session sessi
     m.name = name;
     m.scopes = scopes;
     m.n_scopes = session.is_approved ? 2 : 1;
-    m.expires_ms = api_now_ms(req) + SESSION_DAYS * (DAY_S * 1000ll);
+    m.expires_ms = session.expires_ms != 0 ? session.expires_ms
+                                           : api_now_ms(req) + SESSION_DAYS * (DAY_S * 1000ll);
     req->tolerant = false;
     token_make(req, m.user, token);
     if (all_nodes_know_host_cookies(req)) {
@@ -221,13 +223,21 @@ static const char *open_session(struct api_request *req, int status, const char 
     return issue_token(req, session);
 }
 
+static bool is_approved(const struct account_token *session)
+{
+    return session->n_scopes > 1 && strcmp(session->scopes[1], SESSION_APPROVED) == 0;
+}
+
 /* The SSO provider has said nothing new, so the account's state stays. Its log-out of the approving
- * session ends the new one too. */
+ * session ends the new one too. An approved session passes on its own end, or a chain of them would
+ * never need the user's credentials again. */
 const char *session_issue_approved(struct api_request *req, const struct account_token *approver,
                                    struct device device)
 {
     const uint8_t *sso_session = approver->has_sso_session ? approver->sso_session : NULL;
-    return issue_token(req, (struct new_session){device, sso_session, .is_approved = true});
+    const int64_t expires_ms = is_approved(approver) ? approver->expires_ms : 0;
+    return issue_token(req, (struct new_session){device, sso_session, .is_approved = true,
+                                                 .expires_ms = expires_ms});
 }
 
 void session_reply_started(struct api_request *req, const char *token)

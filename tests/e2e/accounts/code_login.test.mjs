@@ -172,6 +172,20 @@ test('the new session is no proof of a recent log-in', async () => {
   assert.equal(outcome(await change(user)), '200');
 });
 
+test('a chain of approvals does not prolong a log-in', async () => {
+  const endOf = async (person) => {
+    const { tokens } = await person.must('GET', '/api/me/tokens');
+    return tokens.find(({ current }) => current).expires_ms;
+  };
+  const user = await Member.join(cluster, 'chained');
+  const first = await approvedBy(user);
+  await first.poll();
+  const second = await approvedBy(first);
+  await second.poll();
+  assert.ok((await endOf(first)) > (await endOf(user)));
+  assert.equal(await endOf(second), await endOf(first));
+});
+
 test('a private site lets a device log in', async (t) => {
   const user = await Member.join(cluster, 'insider');
   await cluster.admin('PUT', '/api/admin/audience', { private: true });
