@@ -28,6 +28,8 @@
 #define PARTS_MAX  12U
 #define PARTS_MASK 0xfU
 #define FILE_MAX   ((size_t)PARTS_MAX * PART_BYTES)
+/* Anybody may ask for a file, so reads that wait for a slow disk must leave places for others. */
+#define WAITING_MAX (API_WAITING_MAX / 4)
 
 static_assert(ALERT_IMAGE_RESULT_MAX <= FILE_MAX && ALERT_SOUND_RESULT_MAX <= FILE_MAX, "fits");
 
@@ -214,19 +216,34 @@ struct part_read {
     int status;
 };
 
+static void copy_part(struct part_read *read, const struct http_body *body)
+{
+    assert(body->len == read->ref.size);
+    memcpy(read->to, body->data, body->len);
+}
+
 static void on_part(void *data, int status, struct http_body *body)
 {
     struct part_read *read = data;
     read->status = status;
     if (status == 0) {
-        assert(body->len == read->ref.size);
-        memcpy(read->to, body->data, body->len);
+        copy_part(read, body);
     }
     api_resume(read->req);
 }
 
 static void start_read(struct part_read *read)
 {
+    struct http_body *cached = picture_cached(read->req->node->pictures, &read->ref);
+    if (cached != NULL) {
+        copy_part(read, cached);
+        http_body_unref(cached);
+        return;
+    }
+    if (read->req->api->n_waiting > WAITING_MAX) {
+        read->status = WEIR_EBUSY;
+        return;
+    }
     read->request = (struct picture_request){.data = read, .cb = on_part};
     if (!api_wait(read->req)) {
         return;
