@@ -141,7 +141,8 @@ test('a refused video leads back to the list', async (t) => {
 test("the parameter `captions` chooses a language, but not the viewer's setting", async (t) => {
   for (const language of ['en', 'de']) {
     const file = `WEBVTT\n\n00:00.000 --> 00:50.000\n${language}\n`;
-    const url = `${town.node.inner}/api/channels/clerk/broadcasts/${ids.roads}/captions/${language}`;
+    const video = `${town.node.inner}/api/channels/clerk/broadcasts/${ids.roads}`;
+    const url = `${video}/captions/${language}`;
     assert.ok((await fetch(url, { method: 'PUT', headers: council.login, body: file })).ok);
   }
   const { frame } = await town.visit(t, codeOf(`clerk/${ids.roads}?captions=de`));

@@ -80,7 +80,7 @@ test('a video plays on while one browses, and after the return', async (t) => {
   await page.locator('video').waitFor({ state: 'detached' });
 });
 
-test('a paused video does not follow the viewer, and another replaces the mini player', async (t) => {
+test('a paused video stays behind, and another one replaces the mini player', async (t) => {
   const page = await watch(t, `/club/vod/${meeting}`);
   await page.keyboard.press('k');
   await link(page, 'Channels').click();
@@ -115,7 +115,7 @@ test("an offline channel's library begins on the first screen", async (t) => {
   }
 });
 
-test('full screen, picture-in-picture and the mini player last from stream to stream', async (t) => {
+test('full screen, picture-in-picture and the mini player outlast a stream', async (t) => {
   const full = await watch(t, '/mara');
   await pressOn(full.locator('.player'), 'f');
   await until('full screen', () => isFull(full));

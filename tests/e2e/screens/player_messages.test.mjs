@@ -177,7 +177,7 @@ test('a page starts a waiting recording, steers it and hears its end', async (t)
   await inspect(site.page, 'steered');
 });
 
-test('commands at the load event count, a late listener is told, and faults are named', async (t) => {
+test('early commands count, a late listener is told, and faults are named', async (t) => {
   const site = await Website.open(t, `council/${meeting}`);
   await site.post('pause');
   await site.post('setCurrentTime', 30);
@@ -303,7 +303,7 @@ for (const audience of ['users', 'unlisted']) {
   });
 }
 
-test('a video that becomes protected falls silent, and talks again when it is public', async (t) => {
+test('a video that becomes protected falls silent until it is public again', async (t) => {
   const id = await upload(council, 'public');
   const site = await Website.withLibrary(t, `council/${id}`, await member('resident'));
   await site.next('timeupdate');
