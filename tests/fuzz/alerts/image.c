@@ -16,6 +16,11 @@ static struct film_size scale(int width, int height)
     return (struct film_size){SIDE, SIDE};
 }
 
+static int canvas_side(const uint8_t *field)
+{
+    return (load_le16(field) | (field[2] << 16)) + 1;
+}
+
 static bool is_small(int width, int height)
 {
     return (int64_t)width * height <= (int64_t)PIXELS_MAX;
@@ -27,7 +32,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     int rc = WEIR_EINVAL;
     av_log_set_level(AV_LOG_QUIET);
     if (webp_is_animated(data, size)) {
-        if (is_small(load_le16(data + 24) + 1, load_le16(data + 27) + 1)) {
+        if (is_small(canvas_side(data + 24), canvas_side(data + 27))) {
             rc = webp_decode_animation(&film, data, size);
         }
     } else if (picture_kind(data, size) == AV_CODEC_ID_GIF &&
