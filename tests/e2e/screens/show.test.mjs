@@ -1,9 +1,11 @@
 // A streamer runs a show on a laptop without scrolling, and is asked before a doubtful raid.
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { gzipSync } from 'node:zlib';
 import { chatLoaded, inspect, openAs, openTab, playerState } from '../lib/browser.mjs';
-import { Cluster, until } from '../lib/cluster.mjs';
+import { Cluster, top, until } from '../lib/cluster.mjs';
 import { makeClip, send } from '../lib/inputs.mjs';
 import { openRoom } from '../lib/room.mjs';
 import {
@@ -240,4 +242,30 @@ test('the tools and the command ask before they raid an offline channel', async 
   await type('/raid away\n');
   await button(dialog, 'Raid anyway').click();
   assert.equal((await owner.sees('raid')).channel, 'away', 'neither earlier raid has begun');
+});
+
+/** With gzip and without the player. site/budget can't tell which later parts load together. */
+async function bytesLoaded(page) {
+  const paths = await page.evaluate(() =>
+    performance.getEntriesByType('resource').map(({ name }) => new URL(name).pathname),
+  );
+  return [...new Set([...paths, '/index.html'])]
+    .filter((path) => /\.(js|css|html)$/.test(path) && !/\/stage-.*js$/.test(path))
+    .map((path) => gzipSync(readFileSync(join(top, 'clients/web/dist', path))).length)
+    .reduce((sum, bytes) => sum + bytes, 0);
+}
+
+test('the studio stays within its size, in a show also with the emote picker', async (t) => {
+  const { owner } = await openRoom(t, cluster, 'scale');
+  const open = () => openAs(t, browser, node, owner, '/-/go-live/scale', { locale: 'ar' });
+  const offline = await open();
+  await chatLoaded(offline);
+  for (const part of ['.studio', '.about-broadcast']) await offline.locator(part).waitFor();
+  assert.ok((await bytesLoaded(offline)) <= 150_000, `${await bytesLoaded(offline)} bytes`);
+  await startEncoder(t, 'scale');
+  const live = await open();
+  await chatLoaded(live);
+  await live.locator('.chat-foot button[aria-expanded]').first().click();
+  await live.getByText('😀').first().waitFor();
+  assert.ok((await bytesLoaded(live)) <= 150_000, `${await bytesLoaded(live)} bytes`);
 });

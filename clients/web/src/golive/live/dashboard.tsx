@@ -42,6 +42,13 @@ function useIsShow(isLive: boolean, area: HTMLElement | null): boolean {
   return isShow.current;
 }
 
+/** A show from an encoder does not load the browser studio. Once shown, it keeps its messages. */
+function useHasBrowserStudio(isOffered: boolean): boolean {
+  const wasOffered = useRef(false);
+  wasOffered.current ||= isOffered;
+  return wasOffered.current;
+}
+
 export function Dashboard({ name }: { name: string }) {
   const element = useRef<HTMLDivElement>(null);
   const [room, setRoom] = useState<RoomState>();
@@ -59,6 +66,8 @@ export function Dashboard({ name }: { name: string }) {
   const mayBePrimary = !health.value || health.failed || measured?.source === 'primary';
   const isTaken = Boolean(live) && mayBePrimary;
   const isShow = useIsShow(Boolean(live), element.current);
+  const isFree = Boolean(mayBroadcast) && now !== undefined && !isTaken;
+  const hasBrowserStudio = useHasBrowserStudio(isFree || hasPreview);
   const hasForms = !isShow && now !== undefined;
   return (
     <div ref={element} class={isShow ? 'show' : 'side'}>
@@ -71,7 +80,7 @@ export function Dashboard({ name }: { name: string }) {
         {live && <OnAir live={live} known={known} hasEnd={!isFromHere} />}
         <div class={isFromHere ? 'with-chat first' : 'with-chat'}>
           <div class="frame">
-            {(mayBroadcast || hasPreview) && <BrowserStudio channel={name} isTaken={isTaken} />}
+            {hasBrowserStudio && <BrowserStudio channel={name} isTaken={isTaken} />}
             {!hasPreview && <Picture stream={now} isHeld={!live && Boolean(measured?.hold)} />}
           </div>
           <QuickActions
