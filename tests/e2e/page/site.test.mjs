@@ -79,9 +79,11 @@ test('a streamer signs up, goes live, changes the title and appoints a moderator
       );
   });
   await page.getByText('You are live').waitFor();
-  await page.getByLabel('Title').fill('Rivers <b>& boats</b>');
+  await page.getByRole('button', { name: 'Title and category' }).click();
+  await page.getByLabel('Title', { exact: true }).fill('Rivers <b>& boats</b>');
   await page.getByLabel('Tags').fill('Calm, #rivers');
   await page.getByRole('button', { name: 'Save' }).click();
+  await page.getByRole('dialog').waitFor({ state: 'detached' });
   await openPage(page, 'moderators');
   await page.getByLabel('Name').fill('Guest0');
   page.once('dialog', (dialog) => dialog.accept());

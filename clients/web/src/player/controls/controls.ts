@@ -151,6 +151,7 @@ export class Controls {
     this.playing = playing;
     if (!playing) return;
     this.video.after(playing.picture);
+    this.layout.measure();
     this.bar.follow(playing.source.timeline);
     this.theatre.hidden = !this.player.slot?.hasTheatre;
     this.castButton.hidden = !playing.cast.isPossible;

@@ -13,12 +13,7 @@ export class Layout {
     private readonly element: HTMLElement,
     private readonly changed: () => void,
   ) {
-    new ResizeObserver(([{ contentRect }]) => {
-      if (contentRect.width === 0) return; // between two screens
-      const rem = parseFloat(getComputedStyle(document.documentElement).fontSize);
-      this.widthRem = contentRect.width / rem;
-      this.apply();
-    }).observe(element);
+    new ResizeObserver(() => this.measure()).observe(element);
     this.coarse.addEventListener('change', () => this.apply());
   }
 
@@ -29,6 +24,14 @@ export class Layout {
 
   get isCompact(): boolean {
     return this.element.classList.contains('compact');
+  }
+
+  /** Call it in a new place: the observer reports too late to keep the buttons from moving. */
+  measure(): void {
+    const width = this.element.clientWidth;
+    if (width === 0) return; // between two screens
+    this.widthRem = width / parseFloat(getComputedStyle(document.documentElement).fontSize);
+    this.apply();
   }
 
   private apply(): void {
