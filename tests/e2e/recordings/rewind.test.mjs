@@ -139,6 +139,8 @@ test('a broadcast is rewound, clipped, cut, replayed, exported and deleted', asy
       await page.locator('a[href="/"]').first().click();
       const card = page.getByRole('link', { name: 'First storm' }).first();
       await card.waitFor();
+      await page.use('Close the mini player');
+      await page.locator('video').waitFor({ state: 'detached' });
       const left = await page.evaluate(() =>
         Math.floor(
           JSON.parse(localStorage.getItem('weir.user_positions')).list[0].position_ms / 1000,

@@ -21,6 +21,7 @@ export function playedStream(channel: string): Stream | undefined {
 function timelineOf(live: Stream): Timeline {
   const isPlayed = playedStream(live.channel)?.started_ms === live.started_ms;
   const played = isPlayed ? current.peek()?.source.timeline : undefined;
+  if (played) played.left = 0; // its viewer has missed nothing
   return played ?? new Timeline(live.channel, live.broadcast, storeOfViewer());
 }
 

@@ -33,8 +33,15 @@ const FLUID_FRAMES: Listed = [
   /GET \/api\/oembed.* \.body\.html: was /,
 ];
 
+const CHAT_AND_ALERTS: Listed = [
+  'Owners can turn the chat off, and design their alerts.',
+  /fields: adds \{"name":"chat_off"/,
+  /weir channel [gs]et .*\.out: adds "(chat_off off|alert_\w+)"$/,
+];
+
 const INTENDED_SINCE_04: Listed[] = [
   FLUID_FRAMES,
+  CHAT_AND_ALERTS,
   REVALIDATED_DESCRIPTION,
   MANAGED_ACCOUNTS,
   RULES_OF_HLS,
@@ -115,6 +122,7 @@ const INTENDED_SINCE_04: Listed[] = [
 
 const INTENDED_SINCE_05: Listed[] = [
   FLUID_FRAMES,
+  CHAT_AND_ALERTS,
   REVALIDATED_DESCRIPTION,
   MANAGED_ACCOUNTS,
   ['The owner chooses audio tracks.', /weir channel [gs]et .*: adds .*(recorded|restream)_track/],
