@@ -126,7 +126,7 @@ test('full screen, picture-in-picture and the mini player outlast a stream', asy
   await link(floating, 'Channels').click();
   await mini(floating).waitFor();
   await moves(floating);
-  assert.ok(await floats());
+  assert.ok(await floating.evaluate(() => document.pictureInPictureElement !== null));
 
   await encoder.kill();
   await full.getByRole('heading', { name: 'mara is offline' }).waitFor();
@@ -142,5 +142,5 @@ test('full screen, picture-in-picture and the mini player outlast a stream', asy
 
   await mini(floating).getByRole('link').click();
   await floating.locator('.stage video').waitFor();
-  assert.ok(await floats());
+  assert.ok(await floating.evaluate(() => document.pictureInPictureElement !== null));
 });
