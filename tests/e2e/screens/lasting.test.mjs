@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { inspect, launch, openAs, playerState, pressOn } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
+import { PASSWORD } from '../lib/members.mjs';
 import { SMALL, stream, studio } from '../lib/recording.mjs';
 import { H264, makeFile, uploader } from '../uploads/upload.mjs';
 
@@ -21,7 +22,8 @@ async function addVideo(title) {
   return id;
 }
 before(async () => {
-  cluster = await Cluster.start(`${SMALL}media.ladder = none`, undefined, 1);
+  const settings = `${SMALL}media.ladder = none\naccounts.signup = open`;
+  cluster = await Cluster.start(settings, undefined, 1);
   [node] = cluster.nodes;
   browser = await launch();
   mara = await studio(cluster, 'mara');
@@ -78,6 +80,24 @@ test('a video plays on while one browses, and after the return', async (t) => {
   await link(page, 'Channels').click();
   await page.getByRole('button', { name: 'Close the mini player' }).click();
   await page.locator('video').waitFor({ state: 'detached' });
+});
+
+test('a log-in during a video keeps its position in the account', async (t) => {
+  const body = JSON.stringify({ name: 'vera', password: PASSWORD });
+  const signUp = { method: 'POST', headers: { origin: node.http }, body };
+  await until('the account', async () => (await fetch(`${node.http}/api/signup`, signUp)).ok);
+  const page = await watch(t, `/club/vod/${meeting}?t=100`);
+  await link(page, 'Log in').first().click();
+  await mini(page).waitFor();
+  await page.getByLabel('Name').fill('vera');
+  await page.getByLabel('Password').fill(PASSWORD);
+  await page.keyboard.press('Enter');
+  await page.locator('.stage video').waitFor();
+  await moves(page);
+  assert.equal(await page.loads(), 0);
+  await link(page, 'Channels').click();
+  const positions = () => page.evaluate(async () => (await fetch('/api/me/positions')).text());
+  await until('the position', async () => (await positions()).includes(meeting));
 });
 
 test('a paused video stays behind, and another one replaces the mini player', async (t) => {

@@ -71,7 +71,7 @@ export class Timeline {
   constructor(
     readonly channel: string,
     broadcast: string,
-    private readonly store: PositionStore,
+    public store: PositionStore,
     private readonly isRecording = false,
   ) {
     this.id = signal(broadcast);

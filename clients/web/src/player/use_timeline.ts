@@ -12,11 +12,17 @@ export function storeOfViewer(): PositionStore {
   return { resumeAt, notePosition, isOpen: () => viewer.peek() === first };
 }
 
+/** A screen continues with the player's timeline. Its viewer may have logged in meanwhile. */
+export function takeOver(timeline: Timeline): Timeline {
+  timeline.store = storeOfViewer();
+  return timeline;
+}
+
 /** The player's own, if it plays this recording: then it plays on. */
 function timelineOf(channel: string, broadcast: string): Timeline {
   const { timeline, live } = current.peek()?.source ?? {};
-  if (!live && timeline?.channel === channel && timeline.broadcast === broadcast) return timeline;
-  return new Timeline(channel, broadcast, storeOfViewer(), true);
+  const isPlayed = !live && timeline?.channel === channel && timeline.broadcast === broadcast;
+  return isPlayed ? takeOver(timeline) : new Timeline(channel, broadcast, storeOfViewer(), true);
 }
 
 export function useTimeline(channel: string, broadcast: string | undefined): Timeline | undefined {

@@ -3,7 +3,7 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { Stream } from '../net/api';
 import { current } from './current';
 import { Timeline } from './timeline';
-import { storeOfViewer, useRefreshed } from './use_timeline';
+import { storeOfViewer, takeOver, useRefreshed } from './use_timeline';
 
 export interface Watched {
   stream: Stream;
@@ -22,7 +22,7 @@ function timelineOf(live: Stream): Timeline {
   const isPlayed = playedStream(live.channel)?.started_ms === live.started_ms;
   const played = isPlayed ? current.peek()?.source.timeline : undefined;
   if (played) played.left = 0; // its viewer has missed nothing
-  return played ?? new Timeline(live.channel, live.broadcast, storeOfViewer());
+  return played ? takeOver(played) : new Timeline(live.channel, live.broadcast, storeOfViewer());
 }
 
 function follow(old: Watched | undefined, live: Stream | undefined): Watched | undefined {
