@@ -126,6 +126,17 @@ test('the mini player stops when its viewer loses the right to the video', async
   assert.equal(await mini(page).count(), 0);
 });
 
+test("the studio's preview starts without sound each time", async (t) => {
+  const page = await watch(t, '/-/go-live/mara', mara.owner);
+  const isMuted = () => page.locator('.stage video').evaluate((video) => video.muted);
+  await pressOn(page.locator('.player'), 'm');
+  assert.equal(await isMuted(), false);
+  await link(page, 'Channels').first().click();
+  await page.locator('video').waitFor({ state: 'detached' });
+  await page.goBack();
+  assert.equal(await isMuted(), true);
+});
+
 test("an offline channel's library begins on the first screen", async (t) => {
   for (const tab of ['videos', 'collections', 'clips']) {
     const page = await openAs(t, browser, node, undefined, `/club/${tab}`);

@@ -24,7 +24,7 @@ export function Watched({ name, known }: { name: string; known?: Channel }) {
       </div>
       {live?.ready && (
         <div class="frame">
-          <LiveStage stream={live} isMuted />
+          <LiveStage stream={live} isPreview />
         </div>
       )}
     </div>

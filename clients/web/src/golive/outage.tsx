@@ -33,7 +33,7 @@ export function OutageStudio({ name }: { name: string }) {
     <div class="side">
       <div class="stack wide-gap">
         <OutageNote />
-        <div class="frame">{live?.ready && <LiveStage stream={live} isMuted />}</div>
+        <div class="frame">{live?.ready && <LiveStage stream={live} isPreview />}</div>
       </div>
     </div>
   );

@@ -164,7 +164,7 @@ export function playOnInMini(playing: Playing): boolean {
   const { video, source } = playing;
   const hasNoCorner = isTv.peek() || isFull.peek() || isSilent(address.peek());
   const isWatched = !video.paused && !video.ended && video.played.length > 0;
-  if (source.isMuted || hasNoCorner || !(isWatched || thePlayer().isFloating)) return false;
+  if (source.isPreview || hasNoCorner || !(isWatched || thePlayer().isFloating)) return false;
   playing.ended = undefined;
   root ??= mount();
   left.value = playing;

@@ -20,7 +20,8 @@ function isSame(a: Source, b: Source): boolean {
     a.url === b.url &&
     a.timeline === b.timeline &&
     a.revision === b.revision &&
-    a.isMuted === b.isMuted
+    a.isMuted === b.isMuted &&
+    a.isPreview === b.isPreview
   );
 }
 
@@ -84,9 +85,10 @@ export class Player implements Surface {
 
   private load(source: Source, about: About): Playing {
     this.unload();
-    if (source.isMuted !== this.startedMuted)
-      this.wantsMuted = source.isMuted || recall('muted') === 'true';
-    this.startedMuted = source.isMuted;
+    const startsMuted = source.isMuted || source.isPreview;
+    if (source.isPreview || startsMuted !== this.startedMuted)
+      this.wantsMuted = startsMuted || recall('muted') === 'true';
+    this.startedMuted = startsMuted;
     this.video.muted = this.wantsMuted;
     const playing = new Playing(this, source, about);
     current.value = playing;

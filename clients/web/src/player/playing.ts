@@ -33,8 +33,10 @@ export interface Source {
   start: number;
   /** Without it, the seek bar covers only what the playlist has. */
   timeline?: Timeline;
-  /** Starts without sound, as the streamer's own preview: the encoder may record what is heard. */
+  /** Starts without sound, unless the viewer has turned it on during an earlier such source. */
   isMuted: boolean;
+  /** Of a streamer or a moderator. Each one starts without sound: the encoder may record it. */
+  isPreview: boolean;
   /** Another value makes the same URL another source. */
   revision: number;
 }

@@ -30,6 +30,7 @@ interface Props {
   timeline?: Timeline;
   hasTheatre?: boolean;
   isMuted?: boolean;
+  isPreview?: boolean;
   stream?: Stream;
   /** Leads to the next video when a recording has played to its end. */
   ended?: () => void;
@@ -77,7 +78,8 @@ function leave(slot: Slot, playing: Playing, isScreenGone: boolean): void {
 }
 
 export function Stage(props: Props) {
-  const { url, live, channel, start = 0, revision = 0, timeline, isMuted = false } = props;
+  const { url, live, channel, start = 0, revision = 0, timeline } = props;
+  const { isMuted = false, isPreview = false } = props;
   const host = useRef<HTMLDivElement>(null);
   const own = useRef<Playing | undefined>(undefined);
   const viewers = props.stream?.viewers ?? 0;
@@ -87,7 +89,7 @@ export function Stage(props: Props) {
     if (!isPlaced) return undefined;
     const screen = screenChanges.peek();
     const slot = { element: host.current!, hasTheatre: props.hasTheatre === true, isMini: false };
-    const source = { url, live, start, timeline, isMuted, revision };
+    const source = { url, live, start, timeline, isMuted, isPreview, revision };
     const playing = (own.current = thePlayer().show(slot, source, aboutOf(props)));
     closeMini();
     return () => leave(slot, playing, screenChanges.peek() !== screen);
@@ -111,7 +113,10 @@ export function LiveStage({
   stream,
   about,
   ...more
-}: { stream: Stream } & Pick<Props, 'timeline' | 'hasTheatre' | 'isMuted' | 'about'>) {
+}: { stream: Stream } & Pick<
+  Props,
+  'timeline' | 'hasTheatre' | 'isMuted' | 'isPreview' | 'about'
+>) {
   return (
     <Stage
       url={stream.playlist}

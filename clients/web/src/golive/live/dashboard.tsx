@@ -26,7 +26,7 @@ const CHANNEL_MS = 10_000;
 
 /** `stream` is undefined while it is not known, and null if there is none. */
 function Picture({ stream, isHeld }: { stream: Stream | null | undefined; isHeld: boolean }) {
-  if (stream?.ready) return <LiveStage stream={stream} isMuted />;
+  if (stream?.ready) return <LiveStage stream={stream} isPreview />;
   if (isHeld) return <StageMessage title={t.holdTitle} />;
   if (stream === undefined) return <StageMessage title={t.loading} isBusy />;
   if (stream === null)

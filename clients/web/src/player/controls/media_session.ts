@@ -86,6 +86,6 @@ export function feedMediaSession(): void {
   if (!('mediaSession' in navigator)) return;
   effect(() => {
     const playing = current.value;
-    return playing && !playing.source.isMuted ? feed(playing) : undefined;
+    return playing && !playing.source.isPreview ? feed(playing) : undefined;
   });
 }
