@@ -151,6 +151,18 @@ test('the picker fits a small phone and the dock, and works by touch', async (t)
   }
 });
 
+test("a remote control's Back closes the picker, and stays on the screen", async (t) => {
+  const { guest } = await openRoom(t, cluster, 'sofa');
+  const page = await open(t, await guest('remo'), '/sofa/chat?tv=1');
+  for (const control of [page.box, page.opener]) {
+    await page.opener.press('Enter');
+    await page.picker.waitFor();
+    await control.press('Escape');
+    await page.picker.waitFor({ state: 'detached' });
+    assert.equal(new URL(page.url()).pathname, '/sofa/chat');
+  }
+});
+
 test('spoken chat is switched off in the settings or at the list, and remembered', async (t) => {
   const { guest } = await openRoom(t, cluster, 'quiet');
   const page = await open(t, await guest('ines'), '/quiet');

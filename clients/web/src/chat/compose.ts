@@ -100,11 +100,11 @@ export class Compose {
       trouble: (message) => actions.trouble({ code: '', message }),
     });
     this.element.append(this.completion.element);
+    this.element.addEventListener('keydown', (e) => this.escape(e));
     this.input.addEventListener('input', () => this.resize());
     this.input.addEventListener('keydown', (e) => {
       if (this.completion.key(e)) return;
       if (e.key === 'ArrowUp' || e.key === 'ArrowDown') this.recall(e);
-      if (e.key === 'Escape' && !this.picker.close()) this.reply(undefined);
       this.isShift = e.key === 'Enter' && e.shiftKey;
       // Safari reports the Enter that ends a composition after the composition, with key code 229.
       if (e.key !== 'Enter' || e.shiftKey || e.isComposing || e.keyCode === 229) return;
@@ -290,6 +290,15 @@ export class Compose {
     const space = /\S$/.test(value.slice(0, selectionStart)) ? ' ' : '';
     this.input.setRangeText(`${space}${text} `, selectionStart, selectionEnd, 'end');
     this.resize();
+  }
+
+  /** A remote control's Back leaves the screen unless its Escape is prevented. */
+  private escape(e: KeyboardEvent): void {
+    if (e.key !== 'Escape' || e.defaultPrevented) return;
+    if (this.picker.close()) return e.preventDefault();
+    if (this.replyTo === undefined) return;
+    this.reply(undefined);
+    e.preventDefault();
   }
 
   private recall(e: KeyboardEvent): void {
