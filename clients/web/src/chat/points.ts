@@ -1,4 +1,4 @@
-// Claims channel points while the page's video plays.
+// Claims channel points while the screen's video plays. The mini player is outside #app.
 import type { RoomState } from './state';
 
 const LOOK_MS = 5000;
@@ -14,7 +14,7 @@ export function earnPoints(room: RoomState): () => void {
     if (
       !room.you.value?.user ||
       Date.now() < due ||
-      document.querySelector('video')?.paused !== false
+      document.querySelector<HTMLVideoElement>('#app video')?.paused !== false
     )
       return;
     due = Date.now() + AGAIN_MS;
