@@ -3,6 +3,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { useLoaded } from '../app/hooks';
 import { useCalm } from '../player/calm';
 import { Onward } from '../player/onward';
+import { OFFERED_MS } from '../player/raid';
 import { t } from '../text';
 
 /** Returns the notice of a raid, if there is one. Raids come through the chat's connection. */
@@ -21,6 +22,11 @@ export function useFramedRaid(name: string, who: string, isWatching: boolean) {
     );
     return () => client.close();
   }, [name, chat]);
+  useEffect(() => {
+    if (target === undefined) return undefined;
+    const timer = setTimeout(() => offer(undefined), OFFERED_MS);
+    return () => clearTimeout(timer);
+  }, [target]);
   if (target === undefined) return null;
   return (
     <Onward

@@ -7,7 +7,7 @@ import type { Timeline } from './timeline';
 
 const RAID_MS = 10_000;
 /** The link stays this long: a page that connects again may hear of an old raid. */
-const OFFERED_MS = 600_000;
+export const OFFERED_MS = 600_000;
 
 interface Props {
   room: RoomState;
