@@ -187,7 +187,7 @@ test('a show from the browser fits the same screen', async (t) => {
   await studioButton(page, 'Start the broadcast').waitFor();
 });
 
-test('a channel without a chat has no poll, and still raids', async (t) => {
+test('a channel without a chat offers no poll and no raid', async (t) => {
   const { owner } = await openRoom(t, cluster, 'council');
   const other = await openRoom(t, cluster, 'county');
   await until(
@@ -196,21 +196,14 @@ test('a channel without a chat has no poll, and still raids', async (t) => {
   );
   await startEncoder(t, 'council');
   const page = await openAs(t, browser, node, owner, '/-/go-live/council', LAPTOP);
-  await assertOneScreen(page, [button(page, 'Title and category'), button(page, 'Raid')]);
-  assert.equal(
-    (await page.locator('.chat:visible').count()) + (await button(page, 'Poll').count()),
-    0,
-  );
+  await assertOneScreen(page, [button(page, 'Title and category')]);
+  const absent = page.locator('.chat:visible').or(button(page, 'Poll')).or(button(page, 'Raid'));
+  assert.equal(await absent.count(), 0);
   await inspect(page, 'show-no-chat');
   const dock = await openAs(t, browser, node, other.owner, '/dock/county');
   await chatLoaded(dock);
   await dock.getByLabel('Message', { exact: true }).pressSequentially('/raid council\n');
   await dock.getByRole('dialog').getByText('has turned off its chat').waitFor();
-  await button(page, 'Raid').click();
-  await page.getByLabel('Take your viewers').fill('county');
-  await page.keyboard.press('Enter');
-  await button(page, 'Raid anyway').click();
-  await other.owner.sees('raided', { channel: 'council' });
 });
 
 test('the tools and the command ask before they raid an offline channel', async (t) => {

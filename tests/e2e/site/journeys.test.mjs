@@ -57,7 +57,7 @@ async function save(field) {
 }
 
 async function enterAccount(page, name) {
-  await page.getByLabel('User name').fill(name);
+  await page.locator('[name=name]').fill(name);
   await page.getByLabel('Password').fill(PASSWORD);
 }
 

@@ -25,7 +25,7 @@ async function headings(page) {
 
 /** Resolves with the position, once the video plays. */
 async function playing(page) {
-  await page.waitForFunction(() => document.querySelector('video')?.played.length > 0);
+  await page.waitForFunction(() => document.querySelector('.stage video')?.played.length > 0);
   const { time } = await playerState(page);
   await until('progress', async () => (await playerState(page)).time > time + 1);
   return time;

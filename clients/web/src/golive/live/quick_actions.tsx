@@ -47,8 +47,9 @@ function actionsOf(props: Props, close: () => void): Action[] {
     close();
     changed();
   };
-  const mayPoll = room?.moderates.value && !known?.settings.chat_off;
-  const mayRaid = room?.you.value?.role === 'owner';
+  const hasChat = !known?.settings.chat_off; // viewers hear of polls and raids through it
+  const mayPoll = hasChat && room?.moderates.value;
+  const mayRaid = hasChat && room?.you.value?.role === 'owner';
   const figures = (
     <>
       {chart}
