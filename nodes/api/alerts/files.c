@@ -1,15 +1,17 @@
-/* A file is larger than a record may be, so it is stored as up to PARTS_MAX records of artwork,
- * named "CHANNEL.KIND_image_N" or "CHANNEL.KIND_sound_N". All have the file's version, whose lowest
- * bits are the number of parts. Parts with different versions, as after an interrupted upload, are
- * no file. req->id is the kind of alert. */
+/* A file is larger than a record may be, so it is stored as up to PARTS_MAX records of artwork.
+ * Each upload has records of its own, and the file is the newest upload that has all its parts. An
+ * upload erases others only once a newer one is complete. So it needs no lock, and can be
+ * interrupted anywhere. req->id is the kind of alert. */
 #include "nodes/api/alerts/files.h"
 
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/bytes.h"
 #include "media/image/alert.h"
 #include "media/image/artwork.h"
 #include "media/input/sound/alert.h"
@@ -28,6 +30,8 @@
 #define PARTS_MAX  12U
 #define PARTS_MASK 0xfU
 #define FILE_MAX   ((size_t)PARTS_MAX * PART_BYTES)
+#define SERIAL_MAX 0xffffffU
+#define LIST_MAX   ((size_t)1 << 20) /* bytes of a list of parts */
 /* Anybody may ask for a file, so reads that wait for a slow disk must leave places for others. */
 #define WAITING_MAX (API_WAITING_MAX / 4)
 
@@ -77,44 +81,113 @@ static bool find_file(struct api_request *req, struct file *ret_file)
     return false;
 }
 
-static void part_name(const struct api_request *req, struct file file, unsigned part,
+/* --- Parts --- */
+
+/* An upload is a number of 56 bits, which is larger for a newer one: a serial number, then the 32
+ * bits of its version. Those are random, except for the lowest, which are the number of parts. */
+struct part {
+    uint64_t upload;
+    unsigned index;
+};
+
+struct parts {
+    const struct part *items;
+    size_t n;
+};
+
+static unsigned count_of(uint64_t upload)
+{
+    return upload & PARTS_MASK;
+}
+
+static void name_prefix(const struct api_request *req, struct file file,
+                        char ret_prefix[PRIVATE_NAME_MAX + 1])
+{
+    (void)snprintf(ret_prefix, PRIVATE_NAME_MAX + 1, "%.25s.%.4s_%.1s_", req->name, file.kind,
+                   file.medium->name);
+}
+
+/* The prefix, then 14 hexadecimal digits for the upload and one for the index. */
+static void part_name(const struct api_request *req, struct file file, struct part part,
                       char ret_name[PRIVATE_NAME_MAX + 1])
 {
-    (void)snprintf(ret_name, PRIVATE_NAME_MAX + 1, "%.25s.%.6s_%.5s_%u", req->name, file.kind,
-                   file.medium->name, part % PARTS_MAX);
+    name_prefix(req, file, ret_name);
+    const size_t len = strlen(ret_name);
+    (void)snprintf(ret_name + len, PRIVATE_NAME_MAX + 1 - len, "%015" PRIx64,
+                   part.upload << 4 | part.index);
 }
 
-/* 0: there is no such part. */
-static uint32_t part_version(const struct api_request *req, struct file file, unsigned part)
+struct part_search {
+    char prefix[PRIVATE_NAME_MAX + 1];
+    struct bytes found;
+};
+
+static int add_part(void *data, const Weir__PrivateRecord *record)
 {
-    char name[PRIVATE_NAME_MAX + 1];
-    Weir__PrivateRecord *r = NULL;
-    part_name(req, file, part, name);
-    if (private_get(req->views, PRIVATE_BODY(ARTWORK), name, &r) != 0) {
-        return 0;
+    struct part_search *search = data;
+    const size_t len = strlen(search->prefix);
+    if (strncmp(record->name, search->prefix, len) != 0) {
+        return WEIR_ENOTFOUND; /* there are no more */
     }
-    const uint32_t version = r->artwork->version;
-    weir__private_record__free_unpacked(r, NULL);
-    return version;
+    const uint64_t number = strtoull(record->name + len, NULL, 16);
+    const struct part part = {number >> 4, number & PARTS_MASK};
+    bytes_put(&search->found, &part, sizeof(part));
+    return bytes_error(&search->found);
 }
 
-/* 0: there is no complete file. */
-static uint32_t file_version(const struct api_request *req, struct file file)
+/* Those of all uploads; one may be listed twice. After an error, which is answered, there are none.
+ */
+static struct parts list_parts(struct api_request *req, struct file file)
 {
-    const uint32_t version = part_version(req, file, 0);
-    const unsigned n = version & PARTS_MASK;
-    for (unsigned i = 1; i < n; i++) {
-        if (part_version(req, file, i) != version) {
-            return 0;
+    struct part_search search;
+    int rc = 0;
+    name_prefix(req, file, search.prefix);
+    bytes_init(&search.found, LIST_MAX);
+    for (uint32_t i = 0; i < views_partitions(req->views, VIEW_PRIVATE) && rc >= 0; i++) {
+        struct private_place place = {.partition = i};
+        memcpy(place.name, search.prefix, sizeof(place.name));
+        do {
+            rc = private_slice(req->views, PRIVATE_BODY(ARTWORK), &place, PARTS_MAX + 1, add_part,
+                               &search);
+        } while (rc == 1 && place.partition == i);
+        rc = rc == WEIR_ENOTFOUND ? 0 : rc;
+    }
+    const struct part *items = api_own(req, search.found.data, free);
+    if (!api_check(req, MIN(rc, 0), "file") || items == NULL) {
+        return (struct parts){0};
+    }
+    return (struct parts){items, search.found.len / sizeof(*items)};
+}
+
+static bool is_complete(struct parts parts, uint64_t upload)
+{
+    unsigned present = 0;
+    for (size_t i = 0; i < parts.n; i++) {
+        if (parts.items[i].upload == upload) {
+            present |= 1U << parts.items[i].index;
         }
     }
-    return n > 0 && n <= PARTS_MAX ? version : 0;
+    return present == (1U << count_of(upload)) - 1;
+}
+
+/* The newest complete one; 0: there is no file. */
+static uint64_t current_upload(struct parts parts)
+{
+    uint64_t current = 0;
+    for (size_t i = 0; i < parts.n; i++) {
+        const struct part *part = &parts.items[i];
+        if (part->index == 0 && part->upload > current && is_complete(parts, part->upload)) {
+            current = part->upload;
+        }
+    }
+    return current;
 }
 
 json_t *alert_files_add(struct api_request *req, const char *kind, json_t *object)
 {
     for (size_t i = 0; i < MEDIA; i++) {
-        const uint32_t version = file_version(req, (struct file){kind, &media[i]});
+        const struct file file = {kind, &media[i]};
+        const uint32_t version = (uint32_t)current_upload(list_parts(req, file));
         if (version != 0) {
             json_t *url = json_sprintf("/api/channels/%s/alerts/%ss/%s?v=%08" PRIx32, req->name,
                                        media[i].name, kind, version);
@@ -131,35 +204,72 @@ static void reply_design(struct api_request *req)
     api_reply(req, 200, JSON_OBJECT(JSON_TAKE("kinds", alert_design_json(req))));
 }
 
-static void start_erase_from(struct api_request *req, struct file file, unsigned first)
+static void start_erase_part(struct api_request *req, struct file file, struct part part)
 {
     char name[PRIVATE_NAME_MAX + 1];
-    for (unsigned i = first; i < PARTS_MAX; i++) {
-        part_name(req, file, i, name);
-        if (api_private(req, PRIVATE_BODY(ARTWORK), name) != NULL) {
-            api_start_erase_private(req, PRIVATE_BODY(ARTWORK), name);
+    part_name(req, file, part, name);
+    api_start_erase_private(req, PRIVATE_BODY(ARTWORK), name);
+}
+
+static void start_erase_file(struct api_request *req, struct file file)
+{
+    const struct parts parts = list_parts(req, file);
+    for (size_t i = 0; i < parts.n; i++) {
+        start_erase_part(req, file, parts.items[i]);
+    }
+}
+
+/* It is also newer than interrupted ones, so that it erases them. 0: the request was answered. */
+static uint64_t new_upload(struct api_request *req, struct file file, unsigned n_parts)
+{
+    const struct parts parts = list_parts(req, file);
+    uint64_t serial = 0;
+    for (size_t i = 0; i < parts.n; i++) {
+        serial = MAX(serial, parts.items[i].upload >> 32);
+    }
+    if (serial >= SERIAL_MAX) {
+        api_error(req, 409, "limit", "this file was replaced too often; remove it first");
+    }
+    const uint32_t version = ((uint32_t)env_random_u64(req->node->env) & ~PARTS_MASK) | n_parts;
+    return req->answered ? 0 : (serial + 1) << 32 | version;
+}
+
+/* Erases what is older than the file, and the own upload if a removal has taken a part of it. */
+static bool finish_upload(struct api_request *req, struct file file, uint64_t own)
+{
+    const struct parts parts = list_parts(req, file);
+    const uint64_t current = current_upload(parts);
+    for (size_t i = 0; i < parts.n; i++) {
+        const uint64_t upload = parts.items[i].upload;
+        if (upload < current || (upload == own && own != current)) {
+            start_erase_part(req, file, parts.items[i]);
         }
     }
+    if (api_await(req, "record") && current < own) {
+        api_error(req, 503, "busy", "this file was changed at the same time; try again");
+    }
+    return !req->answered;
 }
 
 static bool store(struct api_request *req, struct file file, ProtobufCBinaryData bytes)
 {
     char name[PRIVATE_NAME_MAX + 1];
     const unsigned n = (unsigned)((bytes.len + PART_BYTES - 1) / PART_BYTES);
-    Weir__PrivateArtwork m = WEIR__PRIVATE_ARTWORK__INIT;
     assert(n > 0 && n <= PARTS_MAX);
-    m.version = ((uint32_t)env_random_u64(req->node->env) & ~PARTS_MASK) | n;
+    const uint64_t upload = new_upload(req, file, n);
+    if (upload == 0) {
+        return false;
+    }
+    Weir__PrivateArtwork m = WEIR__PRIVATE_ARTWORK__INIT;
+    m.version = (uint32_t)upload;
     for (unsigned i = 0; i < n; i++) {
         const size_t at = (size_t)i * PART_BYTES;
         m.webp = (ProtobufCBinaryData){MIN(PART_BYTES, bytes.len - at), bytes.data + at};
-        part_name(req, file, i, name);
+        part_name(req, file, (struct part){upload, i}, name);
         api_start_submit(req, "file", VIEW_PRIVATE, name, &m.base, 0);
     }
-    start_erase_from(req, file, n);
-    if (api_await(req, "record") && file_version(req, file) == 0) {
-        api_error(req, 503, "busy", "this file was changed at the same time; try again");
-    }
-    return !req->answered;
+    return api_await(req, "record") && api_catch_up(req, VIEW_PRIVATE, NULL) &&
+           finish_upload(req, file, upload);
 }
 
 static void put_file(struct api_request *req)
@@ -182,7 +292,7 @@ static void delete_file(struct api_request *req)
     if (!find_file(req, &file)) {
         return;
     }
-    start_erase_from(req, file, 0);
+    start_erase_file(req, file);
     if (api_await(req, "record")) {
         reply_design(req);
     }
@@ -192,7 +302,7 @@ bool alert_files_erase(struct api_request *req)
 {
     for (size_t i = 0; i < ALERT_KINDS; i++) {
         for (size_t k = 0; k < MEDIA; k++) {
-            start_erase_from(req, (struct file){alert_kinds[i], &media[k]}, 0);
+            start_erase_file(req, (struct file){alert_kinds[i], &media[k]});
         }
     }
     return api_await(req, "record");
@@ -255,14 +365,15 @@ static void start_read(struct part_read *read)
 }
 
 /* The references are taken before the first wait, so they belong to one version. */
-static bool read_parts(struct api_request *req, struct file file, unsigned n,
+static bool read_parts(struct api_request *req, struct file file, uint64_t upload,
                        ProtobufCBinaryData *ret_bytes)
 {
+    const unsigned n = count_of(upload);
     char name[PRIVATE_NAME_MAX + 1];
     struct part_read *reads = api_alloc(req, n * sizeof(*reads));
     size_t len = 0;
     for (unsigned i = 0; i < n && !req->answered; i++) {
-        part_name(req, file, i, name);
+        part_name(req, file, (struct part){upload, i}, name);
         int rc = picture_ref_get(req->views, PRIVATE_BODY(ARTWORK), name, &reads[i].ref);
         len += api_check(req, rc, "file") ? reads[i].ref.size : 0;
     }
@@ -291,10 +402,10 @@ static void get_file(struct api_request *req)
     if (!find_file(req, &file) || !picture_require_view(req)) {
         return;
     }
-    const unsigned n = file_version(req, file) & PARTS_MASK;
-    if (n == 0) {
+    const uint64_t upload = current_upload(list_parts(req, file));
+    if (upload == 0) {
         (void)api_check(req, WEIR_ENOTFOUND, file.medium->name);
-    } else if (api_within_budget(req) && read_parts(req, file, n, &bytes)) {
+    } else if (api_within_budget(req) && read_parts(req, file, upload, &bytes)) {
         picture_reply_bytes(req, file.medium->type, &bytes);
     }
 }

@@ -151,13 +151,64 @@ test('an editor changes them, and the audience or a key reads them', async (t) =
   assert.deepEqual(removed.kinds.tip, { sound: 'own' });
 });
 
+const storedFiles = (prefix) =>
+  cluster.nodes
+    .flatMap((node) => filesIn(join(node.dir, 'data/store')))
+    .filter((file) => file.includes(prefix));
+
+test('an upload can stop at any record: it touches the previous file last', async (t) => {
+  const { must } = await open(t, 'careful');
+  const written = async () =>
+    (await cluster.cli('log', 'consume', 'private')).match(/careful\.raid_\w+/g);
+  await must('PUT', '/alerts/sounds/raid', tone(10));
+  const previous = await written();
+  await must('PUT', '/alerts/sounds/raid', tone(12));
+  const all = await written();
+  const added = all.filter((name) => !previous.includes(name));
+  assert.ok(previous.length > 1 && added.length >= previous.length);
+  const expected = [...added, ...previous];
+  assert.deepEqual(all.slice(-expected.length), expected);
+});
+
+test('two uploads at once end with one whole file, and a removal leaves nothing', async (t) => {
+  const { must, guest } = await open(t, 'rivals');
+  const editor = await guest('erik');
+  await must('PUT', '/roles/erik', { role: 'editor' });
+  const tones = [tone(10), tone(11)];
+  const put = (file, person) => must('PUT', '/alerts/sounds/raid', file, person);
+  const fileOf = ({ kinds }) => download(kinds.raid.sound_url, 'audio/mpeg');
+  const sounds = [await fileOf(await put(tones[0])), await fileOf(await put(tones[1]))];
+  for (let round = 0; round < 4; round++) {
+    await Promise.all([put(tones[0]), put(tones[1], editor)]);
+    const stored = await fileOf(await must('GET', '/alerts/design'));
+    assert.ok(sounds.some((sound) => sound.equals(stored)));
+  }
+  const uploads = () => storedFiles('rivals.raid_').map((file) => file.match(/raid_s_\w{14}/)[0]);
+  await until('the files of one upload', () => new Set(uploads()).size === 1);
+  await must('DELETE', '/alerts/sounds/raid');
+  await until('the erasure', () => uploads().length === 0);
+});
+
+test('the files count towards the storage of the owner', async (t) => {
+  const { must } = await open(t, 'charged');
+  const use = async () =>
+    (await cluster.admin('GET', '/api/admin/users/charged/storage')).log_bytes;
+  const uploads = [
+    ['sounds', tone(10), 'sound_url', 'audio/mpeg'],
+    ['images', noise('-f gif'), 'image_url', 'image/webp'],
+  ];
+  for (const [folder, file, member, type] of uploads) {
+    const earlier = await use();
+    const { kinds } = await must('PUT', `/alerts/${folder}/tip`, file);
+    const { length } = await download(kinds.tip[member], type);
+    await until('the charge', async () => (await use()) >= earlier + length);
+  }
+});
+
 test('a closed channel takes its files with it', async (t) => {
   const { must } = await open(t, 'closing');
   const url = (await must('PUT', '/alerts/sounds/raid', tone(5))).kinds.raid.sound_url;
-  const files = () =>
-    cluster.nodes
-      .flatMap((node) => filesIn(join(node.dir, 'data/store')))
-      .filter((file) => file.includes('closing.raid_sound'));
+  const files = () => storedFiles('closing.raid_');
   await download(url, 'audio/mpeg');
   await until('the files', () => files().length >= 2);
   await cluster.admin('DELETE', '/api/admin/channels/closing');
