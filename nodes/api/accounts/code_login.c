@@ -12,6 +12,7 @@
 #include "nodes/api/accounts/user_code.h"
 #include "nodes/api/field_error.h"
 #include "nodes/api/limits.h"
+#include "nodes/api/lock.h"
 #include "nodes/api/site.h"
 #include "nodes/runtime/json/build.h"
 #include "views/accounts/sso.h"
@@ -192,6 +193,42 @@ static bool find_approver(struct api_request *req, const struct code_request *re
     return found > 0 && !account_token_expired(ret_session, api_now_ms(req));
 }
 
+struct other_sessions {
+    const struct account_token *approver;
+    int64_t now_ms;
+    unsigned n;
+    struct account_token oldest;
+};
+
+static int note_other_session(void *data, const struct account_token *token)
+{
+    struct other_sessions *others = data;
+    if (!account_token_is_session(token) || account_token_expired(token, others->now_ms) ||
+        memcmp(token->hash, others->approver->hash, sizeof(token->hash)) == 0) {
+        return 0;
+    }
+    if (others->n == 0 || token->issued_ms < others->oldest.issued_ms) {
+        others->oldest = *token;
+    }
+    others->n++;
+    return 0;
+}
+
+/* At the limit, the log would end the oldest session, which may be the approving one. So another
+ * one ends first. A user's devices take turns, or two would count on the same free place. */
+static bool make_room(struct api_request *req, const struct account_token *approver)
+{
+    const char *user = req->user.name;
+    if (!api_lock(req, "code_login", user)) {
+        return false;
+    }
+    struct other_sessions others = {.approver = approver, .now_ms = api_now_ms(req)};
+    if (!api_check(req, accounts_tokens(req->views, user, note_other_session, &others), "log-in")) {
+        return false;
+    }
+    return others.n + 1 < ACCOUNT_TOKENS_MAX || token_revoke(req, user, others.oldest.hash);
+}
+
 static void collect(struct api_request *req, const struct code_request *request)
 {
     struct account_token approver;
@@ -209,6 +246,9 @@ static void collect(struct api_request *req, const struct code_request *request)
     }
     if (req->verdict == VERDICT_LIMIT) {
         refuse_device_code(req);
+        return;
+    }
+    if (!make_room(req, &approver)) {
         return;
     }
     const char *token = session_issue_approved(req, &approver, request->device);

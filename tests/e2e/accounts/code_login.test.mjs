@@ -186,6 +186,25 @@ test('a chain of approvals does not prolong a log-in', async () => {
   assert.equal(await endOf(second), await endOf(first));
 });
 
+test('at the limit of sessions, the oldest one that has not approved ends', async () => {
+  await cluster.user('crowded');
+  const logIn = async () => {
+    const body = { scopes: ['session'] };
+    const { token } = await cluster.create('/api/admin/users/crowded/tokens', body);
+    return Object.assign(new Device(cluster), { cookie: `__Host-weir_session=${token}` });
+  };
+  const phone = await logIn();
+  const forgotten = [await logIn(), await logIn(), await logIn()];
+  await times(60, logIn);
+  const tvs = [await approvedBy(phone), await approvedBy(phone), await approvedBy(phone)];
+  assert.equal(outcome(await tvs[0].poll()), '200');
+  assert.deepEqual((await times(2, (i) => tvs[i + 1].poll())).map(outcome), ['200', '200']);
+  for (const device of [phone, ...tvs]) assert.equal(await device.status(), 200);
+  for (const device of forgotten) assert.equal(await device.status(), 401);
+  const { tokens } = await phone.must('GET', '/api/me/tokens');
+  assert.equal(tokens.filter(({ scopes }) => scopes.includes('session')).length, 64);
+});
+
 test('a private site lets a device log in', async (t) => {
   const user = await Member.join(cluster, 'insider');
   await cluster.admin('PUT', '/api/admin/audience', { private: true });
