@@ -137,13 +137,15 @@ test("the studio's preview starts without sound each time", async (t) => {
   assert.equal(await isMuted(), true);
 });
 
-test("an offline channel's library begins on the first screen", async (t) => {
+test("a channel's library begins on the first screen", async (t) => {
   for (const tab of ['videos', 'collections', 'clips']) {
     const page = await openAs(t, browser, node, undefined, `/club/${tab}`);
     await page.getByRole('tab', { selected: true }).waitFor();
     assert.ok((await page.getByRole('tabpanel').boundingBox()).y < 300, tab);
     assert.equal(await page.locator('.stage').count(), 0);
   }
+  const live = await watch(t, '/mara/videos');
+  assert.ok((await live.getByRole('tabpanel').boundingBox()).y < 520);
 });
 
 test('full screen, picture-in-picture and the mini player outlast a stream', async (t) => {

@@ -27,7 +27,7 @@ export function Raid({ room, who, timeline }: Props) {
       to={`/${raid.channel}`}
       text={t.raidsTo(who, raid.channel)}
       goText={t.raidGo(raid.channel)}
-      secondsLeft={() => (raid.time + RAID_MS - room.now()) / 1000}
+      secondsLeft={() => Math.min(RAID_MS, raid.time + RAID_MS - room.now()) / 1000}
       mayMove={() => !timeline?.isRewound.peek() && !timeline?.isPaused.peek()}
       stay={() => (room.raid.value = undefined)}
       leaving={() => current.peek()?.pause()} // so that it does not play on in the mini player

@@ -182,7 +182,8 @@ export class Controls {
       choose: toggleLetterKeys,
     };
     this.menu.draw([
-      { name: t.quality, choices: qualities },
+      { name: t.quality, choices: qualities.filter((choice) => !choice.isSwitch) },
+      { name: t.latencyGroup, choices: qualities.filter((choice) => choice.isSwitch) },
       { name: t.speed, choices: isCompact && !playing.engine.live ? this.speed.choices() : [] },
       { name: t.captionsGroup, choices: isCompact ? this.cc.choices() : [] },
       { name: t.keyboardGroup, choices: [letters] },
