@@ -38,7 +38,7 @@ test('failed polls keep the code, are shown, and become rarer', async () => {
   assert.deepEqual(troubles.slice(-2), ['no_answer', undefined]);
 });
 
-test('an expired code is replaced, but not for ever', async () => {
+test('an expired code is replaced twice', async () => {
   const { polled, ending } = await run(Array(5).fill(refused('expired_token')));
   assert.deepEqual([polled, ending.is], [['code1', 'code2', 'code3'], 'expired']);
 });
