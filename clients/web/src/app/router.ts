@@ -129,7 +129,9 @@ export function prepareWithScreens(load: () => Promise<unknown>): void {
 export async function prepareAll(): Promise<void> {
   const screens = Object.keys(files).map((path) => path.replace(/.*\/|\.tsx$/g, ''));
   await Promise.allSettled(screens.map((screen) => fileOf(screen)?.()));
-  await Promise.allSettled(laterParts.map((load) => load()));
+  // A part that has loaded may add parts of its own.
+  while (laterParts.length > 0)
+    await Promise.allSettled(laterParts.splice(0).map((load) => load()));
   document.documentElement.dataset.prepared = '';
 }
 

@@ -1,9 +1,13 @@
 // The button beside the message box that opens the picker. The picker's code is loaded then.
 import { createElement, render } from 'preact';
+import { prepareWithScreens } from '../../app/router';
 import { h, icon } from '../../app/dom';
 import { t, withTexts } from '../../text';
 import { loadEmoji } from './emoji';
 import type { PickerProps } from './picker';
+
+const loadPicker = () => withTexts('picker', import('./picker'));
+prepareWithScreens(loadPicker);
 
 interface Around extends Omit<PickerProps, 'close'> {
   trouble(message: string): void;
@@ -45,7 +49,7 @@ export class PickerButton {
   private async open(): Promise<void> {
     this.setOpen(true);
     void loadEmoji();
-    const code = await withTexts('picker', import('./picker')).catch(() => undefined);
+    const code = await loadPicker().catch(() => undefined);
     if (!code) {
       this.setOpen(false);
       this.around.trouble(t.emojiFailed);
