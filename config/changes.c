@@ -64,6 +64,7 @@ bool config_option_differs(const struct option_spec *spec, const struct config *
     case OPTION_DIVIDE:
     case OPTION_HOME:
     case OPTION_ENCODE:
+    case OPTION_BUDGET:
     case OPTION_PROCESSES:
         return memcmp(in_a, in_b, sizeof(uint32_t)) != 0;
     case OPTION_ADDRESS:

@@ -20,6 +20,7 @@ static const struct newer_option options[] = {
     {"log.transaction_id_retain_ms", RELEASE_0_5},
     {"log.transaction_ids_max", RELEASE_0_5},
     {"log.transaction_ms_max", RELEASE_0_5},
+    {"media.encode_budget", RELEASE_0_6},
     {"media.encode_recordings", RELEASE_0_5},
     {"media.encoder_device", RELEASE_0_5},
     {"media.live_reserve_mib", RELEASE_0_5},

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "config/budget.h"
 #include "config/relay.h"
 #include "config/shard.h"
 
@@ -182,6 +183,10 @@ const struct option_spec option_table[] = {
      "ABR ladder: qualities beside the source, for channels without a list of their own."},
     {"media.encode", OPTION_ENCODE, AT(media_encode), 0, 0, "always",
      "When qualities are transcoded. on_demand: each one only while it has viewers."},
+    {"media.encode_budget", OPTION_BUDGET, AT(media_encode_policy), 1, CONFIG_BUDGET_QUALITIES_MAX,
+     "no",
+     "auto: CPU time and qualities follow the audiences. A number also limits the node's "
+     "qualities."},
     {"media.owners_always", OPTION_YES, AT(media_owners_always), 0, 0, "yes",
      "With media.encode = on_demand: owners may choose always for their channels."},
     {"media.encode_recordings", OPTION_YES, AT(media_encode_recordings), 0, 0, "yes",

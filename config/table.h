@@ -20,6 +20,7 @@ enum option_type {
     OPTION_HOME,      /* the same */
     OPTION_LADDER,    /* config/ladder.h */
     OPTION_ENCODE,    /* always, on_demand */
+    OPTION_BUDGET,    /* no, auto or a number: config/budget.h */
     OPTION_ENCODER,   /* auto, or the name of an H.264 encoder in FFmpeg */
     OPTION_GPU,       /* auto, a number, or a render node; max: length in bytes */
     OPTION_PROCESSES, /* auto, none or a number: config/relay.h */

@@ -8,6 +8,7 @@
 
 #include "base/address.h"
 #include "base/text/strbuf.h"
+#include "config/budget.h"
 #include "config/homes.h"
 #include "config/origin.h"
 #include "config/relay.h"
@@ -192,6 +193,21 @@ static int set_encode(const char *value, uint32_t *ret_encode, struct error *err
         return error_set(err, WEIR_ECONFIG, "'%.40s' is none of them", value);
     }
     *ret_encode = encode;
+    return 0;
+}
+
+/* 1 is a number here, not "yes". */
+static int set_budget(const struct option_spec *spec, const char *value, uint32_t *ret_budget,
+                      struct error *err)
+{
+    uint32_t is_on = 1;
+    if (parse_u32(value, spec->min, spec->max, ret_budget, NULL) == 0) {
+        return 0;
+    }
+    if (strcasecmp(value, "auto") != 0 && set_yes(value, &is_on, NULL) != 0) {
+        return error_set(err, WEIR_ECONFIG, "'%.40s' is none of them", value);
+    }
+    *ret_budget = is_on != 0 ? CONFIG_BUDGET_AUTO : CONFIG_BUDGET_NO;
     return 0;
 }
 
@@ -484,6 +500,8 @@ int option_set(const struct option_spec *spec, char *value, struct config *confi
         return config_ladder_parse(value, at, err);
     case OPTION_ENCODE:
         return set_encode(value, at, err);
+    case OPTION_BUDGET:
+        return set_budget(spec, value, at, err);
     case OPTION_ENCODER:
         return set_encoder(value, at, err);
     case OPTION_GPU:
@@ -530,6 +548,10 @@ struct option_text option_expects(const struct option_spec *spec)
         return (struct option_text){"all, none, or a list such as 720p60 480p30 audio"};
     case OPTION_ENCODE:
         return (struct option_text){"always or on_demand"};
+    case OPTION_BUDGET:
+        (void)snprintf(range.text, sizeof(range.text), "no, auto, or %u to %u", spec->min,
+                       spec->max);
+        break;
     case OPTION_ENCODER:
         return (struct option_text){"auto, libx264, h264_vaapi, h264_nvenc or h264_qsv"};
     case OPTION_GPU:

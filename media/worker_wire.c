@@ -219,6 +219,26 @@ void wire_put_watch(struct bytes *out, const struct wire_watch *m)
     wire_seal(out, at);
 }
 
+void wire_put_grant(struct bytes *out, const struct wire_grant *m)
+{
+    size_t at = frame_begin(out, WIRE_GRANT);
+    bytes_put_le32(out, m->refused);
+    bytes_put_le32(out, m->frugal);
+    bytes_put_le32(out, m->linger_ms);
+    wire_seal(out, at);
+}
+
+void wire_put_load(struct bytes *out, const struct wire_load *m)
+{
+    size_t at = frame_begin(out, WIRE_LOAD);
+    bytes_put_le32(out, m->moving);
+    bytes_put_le32(out, m->ticks);
+    bytes_put_le32(out, m->cpu_us);
+    bytes_put_le32(out, m->wall_us);
+    bytes_put_u8(out, m->is_behind);
+    wire_seal(out, at);
+}
+
 void wire_put_date(struct bytes *out, const struct wire_date *m)
 {
     size_t at = frame_begin(out, WIRE_DATE);
@@ -471,6 +491,28 @@ int wire_get_watch(const struct wire_frame *f, struct wire_watch *ret)
     ret->wanted = cursor_le32(&c);
     ret->repeated = cursor_le32(&c);
     ret->requested = cursor_left(&c) > 0 ? cursor_le32(&c) : 0;
+    return get_result(&c);
+}
+
+int wire_get_grant(const struct wire_frame *f, struct wire_grant *ret)
+{
+    struct cursor c;
+    cursor_init(&c, f->payload, f->len);
+    ret->refused = cursor_le32(&c);
+    ret->frugal = cursor_le32(&c);
+    ret->linger_ms = cursor_le32(&c);
+    return get_result(&c);
+}
+
+int wire_get_load(const struct wire_frame *f, struct wire_load *ret)
+{
+    struct cursor c;
+    cursor_init(&c, f->payload, f->len);
+    ret->moving = cursor_le32(&c);
+    ret->ticks = cursor_le32(&c);
+    ret->cpu_us = cursor_le32(&c);
+    ret->wall_us = cursor_le32(&c);
+    ret->is_behind = cursor_u8(&c) != 0;
     return get_result(&c);
 }
 

@@ -55,6 +55,10 @@
  *   WATCH         0 4 bits of the renditions whose chunks are wanted
  *                 4 4 those to repeat from their last key frame
  *                 8 4 may be missing: bits of what viewers have just requested
+ *   GRANT         0 4 bits of the renditions that get only key frames
+ *                 4 4 those that use the cheap preset    8 4 for how long a request counts, ms
+ *   LOAD          0 4 bits of the renditions that had all frames    4 4 in so many ticks of video
+ *                 8 4 CPU time of the process, us    12 4 elapsed time, us    16 1 it falls behind
  *   DATE          0 8 time from which it applies, ticks    8 8 wall clock at time 0, in ms
  *   CHUNK         0 1 rendition    1 1 key frame    2 2 length of codecs    4 2 of the init segment
  *                 6 2 of the caption    8 8 dts, ticks    16 4 composition, ticks
@@ -67,7 +71,8 @@
  * transcode role. Anything on demand needs level 10, too. Ends and WIRE_LIVE_TRACK need
  * level 16.
  *
- * DUE, LENT and ranges (pool/loan.h) never leave their node, so they need no level.
+ * DUE, LENT, ranges (pool/loan.h), GRANT and LOAD never leave their node, so they need no level. A
+ * worker sends LOAD only after a GRANT.
  *
  * Ticks count TIMELINE_HZ (90000). A PART follows the RENDITION that describes it. BEAT comes from
  * the transcode role's loop, not from the worker. When a node halts or is cut off, the link stays
@@ -106,6 +111,7 @@ enum wire_type {
     WIRE_WATCH = 7,
     WIRE_DATE = 8, /* corrects the wall clock of START */
     WIRE_LENT = 12,
+    WIRE_GRANT = 13, /* from the node's budget */
     WIRE_RENDITION = 16,
     WIRE_PART = 17,
     WIRE_THUMBNAIL = 18,
@@ -116,6 +122,7 @@ enum wire_type {
     WIRE_BEAT = 23, /* the node is alive */
     WIRE_CHUNK = 24,
     WIRE_DUE = 28,
+    WIRE_LOAD = 29,
 };
 
 enum wire_warning {
@@ -171,6 +178,15 @@ struct wire_start {
 
 struct wire_watch {
     uint32_t wanted, repeated, requested;
+};
+
+struct wire_grant {
+    uint32_t refused, frugal, linger_ms;
+};
+
+struct wire_load {
+    uint32_t moving, ticks, cpu_us, wall_us;
+    bool is_behind;
 };
 
 struct wire_date {
@@ -282,6 +298,8 @@ void wire_put_lent(struct bytes *out, const struct wire_video *m, uint32_t offse
 void wire_put_audio(struct bytes *out, const struct wire_audio *m);
 void wire_put_track(struct bytes *out, const struct wire_track *m);
 void wire_put_watch(struct bytes *out, const struct wire_watch *m);
+void wire_put_grant(struct bytes *out, const struct wire_grant *m);
+void wire_put_load(struct bytes *out, const struct wire_load *m);
 void wire_put_date(struct bytes *out, const struct wire_date *m);
 void wire_put_chunk(struct bytes *out, const struct wire_chunk *m);
 void wire_put_empty(struct bytes *out, enum wire_type type); /* FINISH, END, BEAT */
@@ -306,6 +324,8 @@ int wire_get_start(const struct wire_frame *f, struct wire_start *ret);
 int wire_get_video(const struct wire_frame *f, struct wire_video *ret);
 int wire_get_audio(const struct wire_frame *f, struct wire_audio *ret);
 int wire_get_watch(const struct wire_frame *f, struct wire_watch *ret);
+int wire_get_grant(const struct wire_frame *f, struct wire_grant *ret);
+int wire_get_load(const struct wire_frame *f, struct wire_load *ret);
 int wire_get_date(const struct wire_frame *f, struct wire_date *ret);
 int wire_get_chunk(const struct wire_frame *f, struct wire_chunk *ret);
 int wire_get_rendition(const struct wire_frame *f, struct wire_rendition *ret);

@@ -18,6 +18,8 @@
 #define RENDITION_TEXT       "text-"
 #define RENDITION_LIVE_AUDIO "audiolive"
 #define RENDITION_WITH_AAC   "track0" /* the source's video, with stereo AAC */
+/* That one processor decodes in a second. */
+#define RENDITION_DECODED_PIXELS 400000000
 
 enum rendition_kind {
     RENDITION_SOURCE, /* also any unknown name */

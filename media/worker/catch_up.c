@@ -12,9 +12,7 @@
  * aligns the variants only if they differ by at most one. So the second is worth more. */
 #define TWO_SEGMENTS_CPU_MS   1300
 #define THREE_SEGMENTS_CPU_MS 600
-/* That one processor decodes in a second. */
-#define DECODED_PIXELS      400000000
-#define DECODER_THREADS_MAX 4
+#define DECODER_THREADS_MAX   4
 
 struct catch_up {
     struct spool *spool;
@@ -29,7 +27,8 @@ struct catch_up {
 
 static int64_t affordable_ticks(const struct rung *r, uint32_t rate_milli, int64_t cpu_ms)
 {
-    int64_t decoding = (int64_t)r->source->width * r->source->height * rate_milli / DECODED_PIXELS;
+    int64_t decoding =
+        (int64_t)r->source->width * r->source->height * rate_milli / RENDITION_DECODED_PIXELS;
     int64_t ticks = cpu_ms * CMAF_VIDEO_HZ / (decoding + rendition_cost(&r->what));
     return MIN(ticks, PAST_TICKS_MAX);
 }

@@ -5,7 +5,9 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 
+#include "media/budget/meter.h"
 #include "media/sandbox.h"
 #include "media/worker/catch_up.h"
 #include "media/worker/thumbnail.h"
@@ -38,6 +40,7 @@ struct ladder {
     unsigned n_starts_kept, n_catching_up;
     struct rung_rates rates;
     uint64_t ticks, frames, sound_bytes; /* for these rates */
+    struct meter meter;
     struct pipeline live;
     struct step steps[];
 };
@@ -67,6 +70,7 @@ static int resume(struct ladder *l, struct step *s)
         return 0;
     }
     sink_resume(s->rung.sink);
+    s->rung.is_refused = (l->demand.refused & s->bit) != 0;
     bool is_thin = !pipeline_has_room(&l->live, &s->rung);
     int rc = catch_up_start(&l->spool, first, &s->rung, is_thin, &s->catch_up);
     l->n_catching_up += rc == 0;
@@ -128,6 +132,58 @@ static void measure(struct ladder *l, const struct item *item)
     }
 }
 
+/* --- The ladder's thread: the node's budget --- */
+
+static void follow_grant(struct ladder *l, const struct wire_video *frame)
+{
+    l->live.overload.has_budget = true;
+    for (struct step *s = l->steps; s < l->steps + l->n_rungs; s++) {
+        if (!s->is_live) {
+            continue;
+        }
+        const bool is_refused = (l->demand.refused & s->bit) != 0;
+        s->rung.is_frugal = (l->demand.frugal & s->bit) != 0;
+        if (is_refused != s->rung.is_refused && (is_refused || frame->key)) {
+            pipeline_set_refused(&l->live, &s->rung, is_refused);
+        }
+    }
+}
+
+/* 0 while a rung catches up, because that is not the usual cost. */
+static uint32_t moving_bits(const struct ladder *l)
+{
+    uint32_t bits = 0;
+    for (const struct step *s = l->steps; s < l->steps + l->n_rungs; s++) {
+        bits |= s->is_live && !s->rung.thin ? s->bit : 0;
+    }
+    return l->n_catching_up == 0 ? bits : 0;
+}
+
+static int64_t cpu_time_us(void)
+{
+    struct rusage use = {0};
+    (void)getrusage(RUSAGE_SELF, &use);
+    return ((use.ru_utime.tv_sec + use.ru_stime.tv_sec) * 1000000) + use.ru_utime.tv_usec +
+           use.ru_stime.tv_usec;
+}
+
+static void report_load(struct ladder *l, const struct wire_video *frame)
+{
+    const uint32_t moving = moving_bits(l);
+    const bool is_behind = l->live.overload.is_behind;
+    if (!is_behind && !meter_is_due(&l->meter, moving, frame->dts)) {
+        return;
+    }
+    const struct meter_reading now = {cpu_time_us(), av_gettime_relative(), frame->dts};
+    struct wire_load load = meter_take(&l->meter, moving, &now);
+    struct bytes out;
+    load.is_behind = is_behind;
+    l->live.overload.is_behind = false;
+    bytes_init(&out, 64);
+    wire_put_load(&out, &load);
+    (void)outlet_send(l->outlet, &out);
+}
+
 /* --- The ladder's thread: items --- */
 
 static void handle(struct ladder *l, const struct item *item)
@@ -143,9 +199,17 @@ static void handle(struct ladder *l, const struct item *item)
     } else if (item->type == ITEM_PART) {
         measure(l, item);
     }
-    if (!l->ended) {
-        int64_t waited_us = av_gettime_relative() - item->queued_us;
-        end_on_error(l, pipeline_handle(&l->live, item, waited_us, &err), &err);
+    if (l->ended) {
+        return;
+    }
+    const bool is_budgeted = item->type == ITEM_VIDEO && l->demand.has_budget;
+    if (is_budgeted) {
+        follow_grant(l, &item->video);
+    }
+    int64_t waited_us = av_gettime_relative() - item->queued_us;
+    end_on_error(l, pipeline_handle(&l->live, item, waited_us, &err), &err);
+    if (is_budgeted) {
+        report_load(l, &item->video);
     }
 }
 

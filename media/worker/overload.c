@@ -74,6 +74,19 @@ static void end_rest(struct overload *o, int64_t now_us)
     rest(o, now_us);
 }
 
+static void step_down(struct overload *o, const struct overload_frame *f)
+{
+    if (!o->is_cheap) {
+        overload_drop(o, o->active, f->now_us);
+        return;
+    }
+    /* A shorter wait also occurs while another worker resumes a rung. */
+    o->is_behind = o->is_behind || f->waited_us > 2 * OVERLOAD_WAIT_US;
+    if (!o->has_budget || f->waited_us > OVERLOAD_BUDGET_WAIT_US) {
+        overload_drop(o, o->active - 1, f->now_us);
+    }
+}
+
 void overload_frame(struct overload *o, const struct overload_frame *f)
 {
     int64_t rested_us = f->now_us - o->changed_us;
@@ -83,9 +96,10 @@ void overload_frame(struct overload *o, const struct overload_frame *f)
         o->rest_us = OVERLOAD_REST_US;
     }
     if (o->active > 0 && f->waited_us > OVERLOAD_WAIT_US_MAX) {
+        o->is_behind = true;
         overload_drop(o, 0, f->now_us);
     } else if (o->active > 0 && falls_behind(o, f)) {
-        overload_drop(o, o->is_cheap ? o->active - 1 : o->active, f->now_us);
+        step_down(o, f);
     } else if (o->is_cheap && f->key && rested_us >= o->rest_us &&
                f->waited_us <= OVERLOAD_WAIT_US) {
         end_rest(o, f->now_us);

@@ -3,26 +3,32 @@
  *   all rungs <-> all rungs, cheap preset <-> one rung less <-> ... <-> none
  *
  * It steps down when frames wait and the work does not catch up. It steps up after a rest, if time
- * was left meanwhile. The rest doubles when a step up is undone soon. Pure. */
+ * was left meanwhile. The rest doubles when a step up is undone soon.
+ *
+ * If the node has a budget, that should rather drop another stream's rung. The worker then reports
+ * that it is behind, and drops its own only after a longer wait. Pure. */
 #ifndef MEDIA_WORKER_OVERLOAD_H
 #define MEDIA_WORKER_OVERLOAD_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-#define OVERLOAD_WAIT_US      250000ll  /* frames that wait longer are late */
-#define OVERLOAD_LAST_WAIT_US 1000000ll /* for the last rung: its viewers have no other */
-#define OVERLOAD_WAIT_US_MAX  3000000ll /* all rungs are dropped */
-#define OVERLOAD_WINDOW_US    500000ll
-#define OVERLOAD_REST_US      10000000ll
-#define OVERLOAD_REST_US_MAX  320000000ll
-#define OVERLOAD_IDLE_PERCENT 35
+#define OVERLOAD_WAIT_US        250000ll  /* frames that wait longer are late */
+#define OVERLOAD_LAST_WAIT_US   1000000ll /* for the last rung: its viewers have no other */
+#define OVERLOAD_BUDGET_WAIT_US 1500000ll
+#define OVERLOAD_WAIT_US_MAX    3000000ll /* all rungs are dropped */
+#define OVERLOAD_WINDOW_US      500000ll
+#define OVERLOAD_REST_US        10000000ll
+#define OVERLOAD_REST_US_MAX    320000000ll
+#define OVERLOAD_IDLE_PERCENT   35
 /* Leaves time for the better preset. */
 #define OVERLOAD_PRESET_IDLE_PERCENT 45
 
 struct overload {
     unsigned all, active;
-    bool is_cheap; /* the preset */
+    bool is_cheap;   /* the preset */
+    bool has_budget; /* the owner sets it */
+    bool is_behind;  /* despite the cheap preset; the owner clears it */
     bool late;
     int64_t late_us, late_media_us; /* start of the window in which frames were late */
     int64_t changed_us, idle_us;    /* start of the rest; time without work since */

@@ -45,7 +45,7 @@ static int follow_overload(struct pipeline *p, const char *why, struct error *er
     for (unsigned i = 0; i < p->n_rungs; i++) {
         struct rung *r = p->steps[i].rung;
         bool thin = i >= p->overload.active;
-        r->is_cheap = p->overload.is_cheap;
+        r->is_cheap = p->overload.is_cheap || r->is_frugal;
         if (r->thin != thin) {
             changed = true;
             rung_set_thin(r, thin);
@@ -141,16 +141,18 @@ void pipeline_close(struct pipeline *p)
 static unsigned rank_of(const struct pipeline *p, const struct rung *r)
 {
     unsigned i = 0;
-    while (i < p->n_rungs && rendition_cost(&p->steps[i].rung->what) <= rendition_cost(&r->what)) {
+    while (i < p->overload.all &&
+           rendition_cost(&p->steps[i].rung->what) <= rendition_cost(&r->what)) {
         i++;
     }
-    return i;
+    return r->is_refused ? p->n_rungs : i;
 }
 
 bool pipeline_has_room(const struct pipeline *p, const struct rung *r)
 {
     unsigned rank = rank_of(p, r);
-    return p->overload.active == p->n_rungs || rank < p->overload.active || rank == 0;
+    return !r->is_refused &&
+           (p->overload.active == p->overload.all || rank < p->overload.active || rank == 0);
 }
 
 void pipeline_add(struct pipeline *p, struct rung *r, bool is_thin)
@@ -161,11 +163,13 @@ void pipeline_add(struct pipeline *p, struct rung *r, bool is_thin)
         p->steps[i].rung = p->steps[i - 1].rung;
     }
     p->steps[rank].rung = r;
-    p->idle_us = 0;
-    overload_add(&p->overload, !is_thin, av_gettime_relative());
+    if (!r->is_refused) {
+        p->idle_us = 0;
+        overload_add(&p->overload, !is_thin, av_gettime_relative());
+    }
 }
 
-void pipeline_remove(struct pipeline *p, const struct rung *r)
+static void take_out(struct pipeline *p, const struct rung *r)
 {
     unsigned n = 0;
     for (unsigned i = 0; i < p->n_rungs; i++) {
@@ -175,10 +179,24 @@ void pipeline_remove(struct pipeline *p, const struct rung *r)
     }
     assert(n + 1 == p->n_rungs);
     p->n_rungs = n;
-    overload_remove(&p->overload);
-    if (n == 0) {
+    if (!r->is_refused) {
+        overload_remove(&p->overload);
+    }
+}
+
+void pipeline_remove(struct pipeline *p, const struct rung *r)
+{
+    take_out(p, r);
+    if (p->n_rungs == 0) {
         close_decoder(p);
     }
+}
+
+void pipeline_set_refused(struct pipeline *p, struct rung *r, bool is_refused)
+{
+    take_out(p, r);
+    r->is_refused = is_refused;
+    pipeline_add(p, r, !pipeline_has_room(p, r));
 }
 
 void pipeline_merge(struct pipeline *p, struct pipeline *other)

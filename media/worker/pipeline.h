@@ -25,7 +25,7 @@ struct pipeline {
         struct rung *rung;
         struct error err;
         int rc;
-    } steps[WIRE_RENDITIONS]; /* the cheapest first */
+    } steps[WIRE_RENDITIONS]; /* the cheapest first, and refused ones last */
 };
 
 /* Starts that many more threads. */
@@ -36,6 +36,8 @@ int pipeline_set_decoder_threads(struct pipeline *p, unsigned threads, struct er
 /* Borrows the rung. With `is_thin`, no more rungs than before get all pictures. */
 void pipeline_add(struct pipeline *p, struct rung *r, bool is_thin);
 void pipeline_remove(struct pipeline *p, const struct rung *r);
+/* `overload` does not count a refused rung, so it is thin. Admit one only before a key frame. */
+void pipeline_set_refused(struct pipeline *p, struct rung *r, bool is_refused);
 /* Takes the only rung of another pipeline, which has handled the same last item. */
 void pipeline_merge(struct pipeline *p, struct pipeline *other);
 /* False when that rung would be thin here. */

@@ -20,7 +20,8 @@ struct rung {
     struct sei_captions captions; /* of pictures that were left out */
     int64_t encoded, before;      /* times of the last two pictures that the encoder got */
     bool thin, key_due, skipping;
-    bool is_cheap; /* it uses PRESET_LIVE_CHEAP; the owner sets it */
+    bool is_cheap;              /* it uses PRESET_LIVE_CHEAP; the owner sets it */
+    bool is_refused, is_frugal; /* by the node's budget: it must be thin; it must be cheap */
     struct rung_file {
         uint32_t frame_ticks;         /* 0: the rung is live */
         struct file_encoder *encoder; /* replaces the other one */

@@ -193,6 +193,17 @@ static int on_watch(struct worker *w, const struct wire_frame *f, struct error *
     return 0;
 }
 
+static int on_grant(struct worker *w, const struct wire_frame *f, struct error *err)
+{
+    struct wire_grant grant;
+    if (wire_get_grant(f, &grant) < 0) {
+        return error_set(err, WEIR_EPROTO, "malformed grant");
+    }
+    demand_grant(&w->demand, &grant);
+    follow_demand(w);
+    return 0;
+}
+
 static int on_date(struct worker *w, const struct wire_frame *f, struct error *err)
 {
     struct wire_date date;
@@ -375,6 +386,7 @@ static int handle(struct worker *w, struct wire_frame *f, struct error *err)
         [WIRE_FINISH] = on_finish,
         [WIRE_WATCH] = on_watch,
         [WIRE_DATE] = on_date,
+        [WIRE_GRANT] = on_grant,
     };
     size_t n = sizeof(handlers) / sizeof(handlers[0]);
     if (f->type == WIRE_LENT && wire_resolve_lent(f, &w->outlet.pool) < 0) {

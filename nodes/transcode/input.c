@@ -40,6 +40,10 @@ static void take_frame(struct input *in, const uint8_t *bytes, const struct wire
     struct wire_start start;
     if (f->type == WIRE_START && wire_get_start(f, &start) == 0) {
         in->part_target_ms = part_target_ms_of_limit(start.part_ticks);
+        in->start = (struct claim_start){.on_demand = start.on_demand,
+                                         .paused = start.paused,
+                                         .replaces_source = start.first_target_ms != 0};
+        in->has_start = true;
     }
     bool is_video = f->type == WIRE_VIDEO || f->type == WIRE_LENT;
     if (is_video && f->track == 0 && wire_get_video(f, &picture) == 0) {

@@ -7,6 +7,7 @@
 #define NODES_TRANSCODE_INPUT_H
 
 #include "media/pool/loan.h"
+#include "nodes/transcode/budget/claim.h"
 
 #define INPUT_WAITING_MAX (32u << 10)
 
@@ -18,7 +19,9 @@ struct input {
     struct pool_buffer frame; /* incomplete; open once its header is complete */
     struct bytes out;         /* for the worker */
     bool is_urgent;
-    uint32_t part_target_ms; /* of the START */
+    bool has_start; /* these two are from it: */
+    uint32_t part_target_ms;
+    struct claim_start start;
     int64_t last_dts;
     int64_t due; /* of the worker's last DUE, set by the owner; 0: nothing waits */
 };

@@ -17,11 +17,13 @@
 #include "base/metrics.h"
 #include "base/system/resources.h"
 #include "base/text/strbuf.h"
+#include "config/budget.h"
 #include "media/package/rendition.h"
 #include "nodes/runtime/calls/calls.h"
 #include "nodes/runtime/channel_owner.h"
 #include "nodes/runtime/role.h"
 #include "nodes/services/encoders/path_check.h"
+#include "nodes/transcode/budget/budget.h"
 #include "nodes/transcode/notices.h"
 #include "nodes/transcode/stream.h"
 #include "proto/calls/media.pb-c.h"
@@ -42,6 +44,7 @@ struct transcode {
     struct shares slots;
     long millicores;
     struct hardware hardware;
+    struct budget budget;
     struct path_checks path_checks;
     struct notices notices;
     struct metric *gauge;
@@ -135,6 +138,10 @@ static void on_upgraded(void *data, struct env_stream *link, const uint8_t *earl
         return;
     }
     seat->role = t;
+    memcpy(taking->options.account, owner.name, sizeof(owner.name));
+    if (t->node->config->media_encode_policy != CONFIG_BUDGET_NO) {
+        taking->options.budget = &t->budget;
+    }
     int rc = stream_new(t->node, &taking->options, link, early, n_early, on_stream_closed, seat,
                         &seat->stream, &err);
     if (rc == 0) {
@@ -277,6 +284,9 @@ static void on_demand(void *data, struct incoming *in, const void *request)
     const Weir__WorkerDemandRequest *m = request;
     struct stream *s = find_stream(data, m->channel, m->worker_epoch);
     if (s != NULL) {
+        stream_see_viewers(s, m->viewers);
+    }
+    if (s != NULL && m->requested != 0) {
         stream_request(s, m->requested);
     }
     call_reply(in, NULL);
@@ -309,6 +319,12 @@ static int transcode_start(struct node *node, void **ret_state, struct error *er
     struct resources resources;
     resources_read(&resources);
     t->millicores = resources.millicores;
+    if (budget_init(&t->budget, node->env, (uint32_t)t->millicores,
+                    node->config->media_encode_policy, STREAMS_MAX) != 0) {
+        notices_close(&t->notices);
+        free(t);
+        return error_set(err, WEIR_ENOMEM, "transcode: out of memory");
+    }
     t->gauge = metric_gauge("weir_transcode_streams", "", "Streams transcoded on this node.");
     const struct http_route routes[] = {
         {.method = "GET", .path = "/internal/transcode/chunks", .handler = on_chunks, .data = t},
@@ -316,6 +332,7 @@ static int transcode_start(struct node *node, void **ret_state, struct error *er
     };
     int rc = node_routes(node, routes, sizeof(routes) / sizeof(routes[0]), err);
     if (rc != 0) {
+        budget_close(&t->budget);
         notices_close(&t->notices);
         free(t); /* the node ends before it serves a request */
         return rc;
@@ -358,6 +375,7 @@ static void transcode_stop(void *state, void (*cb)(void *data), void *data)
     while (t->n_streams > 0) {
         evict(list_entry(t->slots.slots.next, struct share_slot, link));
     }
+    budget_close(&t->budget);
     free(t);
     cb(data);
 }

@@ -12,6 +12,7 @@
 #include "media/package/rendition.h"
 #include "nodes/runtime/children/child.h"
 #include "nodes/services/video/worker_output.h"
+#include "nodes/transcode/budget/budget.h"
 #include "nodes/transcode/division.h"
 #include "nodes/transcode/division_timing.h"
 #include "nodes/transcode/input.h"
@@ -47,6 +48,7 @@ struct stream {
     struct input input;
     struct outflow outflow;
     struct relay relay;
+    struct budget_member member;
     struct dates dates;
     struct division division;
     struct division_timing timing;
@@ -69,6 +71,7 @@ void stream_kill(struct stream *s)
     for (unsigned i = 0; i < WIRE_RENDITIONS; i++) {
         count_quality(&s->renditions[i], -1);
     }
+    budget_leave(&s->member);
     env_timer_close(&s->beat);
     relay_close(&s->relay);
     division_close(&s->division);
@@ -107,10 +110,12 @@ static void reply_empty(struct stream *s, enum wire_type type)
 
 static void on_watch(void *data, const struct wire_watch *watch)
 {
+    struct stream *s = data;
     struct bytes b;
+    budget_see_watch(&s->member, watch);
     bytes_init(&b, 64);
     wire_put_watch(&b, watch);
-    reply(data, &b);
+    reply(s, &b);
 }
 
 /* A driver may also crash or hang its process. */
@@ -280,6 +285,9 @@ static int on_rendition(struct stream *s, const struct wire_frame *f, struct err
     start.part_target_ms = s->input.part_target_ms;
     start.paused = r->is_paused = m.paused;
     r->started = true;
+    if (m.rendition == 0) {
+        budget_see_source(&s->member, &m);
+    }
     count_quality(r, 1);
     return outflow_add(&s->outflow, &start.base, http_body_copy(m.init, m.init_len), err);
 }
@@ -335,6 +343,16 @@ static int on_date(struct stream *s, const struct wire_frame *f, struct error *e
     return 0;
 }
 
+static int on_load(struct stream *s, const struct wire_frame *f, struct error *err)
+{
+    struct wire_load m;
+    if (wire_get_load(f, &m) < 0) {
+        return error_set(err, WEIR_EPROTO, "malformed load");
+    }
+    budget_see_load(&s->member, &m);
+    return 0;
+}
+
 static int commit_frame(void *data, const struct wire_frame *f, struct error *err)
 {
     switch (f->type) {
@@ -386,6 +404,8 @@ static int handle(struct stream *s, const struct wire_frame *f, struct error *er
         return on_date(s, f, err);
     case WIRE_DUE:
         return wire_get_due(f, &s->input.due);
+    case WIRE_LOAD:
+        return on_load(s, f, err);
     case WIRE_CHUNK:
         return relay_chunk(&s->relay, f, data);
     case WIRE_END:
@@ -490,6 +510,40 @@ static void on_divided(void *data, bool is_accepted)
     }
 }
 
+/* --- The node's budget --- */
+
+/* The worker gets only whole frames, so one can go between them. */
+static void on_grant(void *data, const struct wire_grant *grant)
+{
+    struct stream *s = data;
+    struct bytes b;
+    bytes_init(&b, 64);
+    wire_put_grant(&b, grant);
+    if (bytes_error(&b) == 0 && !s->ended) {
+        child_send(&s->worker, b.data, b.len);
+    }
+    bytes_close(&b);
+}
+
+static void join_budget(struct stream *s)
+{
+    if (s->options.budget == NULL || s->member.budget != NULL || !s->input.has_start) {
+        return;
+    }
+    s->member = (struct budget_member){.channel = s->options.channel,
+                                       .account = s->options.account,
+                                       .plan = &s->options.plan,
+                                       .send = on_grant,
+                                       .data = s};
+    budget_join(s->options.budget, &s->member, &s->input.start);
+    budget_see_watch(&s->member, &(struct wire_watch){.wanted = relay_wanted(&s->relay)});
+}
+
+void stream_see_viewers(struct stream *s, uint32_t viewers)
+{
+    budget_see_viewers(&s->member, viewers);
+}
+
 /* --- From ingest --- */
 
 /* True if the worker makes more of a picture than the source's parts. */
@@ -513,6 +567,7 @@ static int forward(struct stream *s, const uint8_t *bytes, size_t n)
     }
     child_send(&s->worker, out->data, out->len);
     input_sent(&s->input);
+    join_budget(s);
     if (s->worker.process != NULL && process_queued_bytes(s->worker.process) > TO_WORKER_MAX) {
         s->link_paused = true;
         env_stream_read_stop(s->link);

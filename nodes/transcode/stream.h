@@ -14,15 +14,18 @@
 #include "nodes/runtime/role.h"
 #include "nodes/transcode/hardware.h"
 
+struct budget;
 struct stream;
 
 struct stream_options {
     char channel[NAME_LEN_MAX + 1];
+    char account[NAME_LEN_MAX + 1]; /* that owns it */
     uint64_t broadcast;
     int64_t worker_epoch;
     int64_t wall_ms; /* start of the timeline */
     struct plan plan;
     struct hardware *hardware; /* of the node; NULL: the worker uses x264 */
+    struct budget *budget;     /* of the node; may be NULL */
     struct loan *loan;         /* of an ingest on this node; may be NULL */
     bool discontinuity;        /* a gap lies between the log's end and the first segment */
 };
@@ -37,6 +40,8 @@ const struct stream_options *stream_options(const struct stream *s);
 void stream_relay(struct stream *s, struct env_stream *link, uint8_t rendition);
 /* Viewers have requested these: bits as in WATCH. */
 void stream_request(struct stream *s, uint32_t requested);
+/* A home's count of the whole audience. */
+void stream_see_viewers(struct stream *s, uint32_t viewers);
 bool stream_is_paused(const struct stream *s, unsigned rendition);
 /* True while more parts will come, and each rendition's next one begins a segment. */
 bool stream_is_between_segments(const struct stream *s);

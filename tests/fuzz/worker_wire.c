@@ -46,6 +46,8 @@ static void read_all(const struct wire_frame *f)
     struct wire_chunk chunk;
     struct wire_watch watch;
     struct wire_date date;
+    struct wire_grant grant;
+    struct wire_load load;
     int64_t due;
     if (f->type == WIRE_PART || f->type == WIRE_LENT) {
         read_lent(*f);
@@ -54,6 +56,8 @@ static void read_all(const struct wire_frame *f)
     (void)wire_get_date(f, &date);
     (void)wire_get_chunk(f, &chunk);
     (void)wire_get_watch(f, &watch);
+    (void)wire_get_grant(f, &grant);
+    (void)wire_get_load(f, &load);
     (void)wire_get_start(f, &start);
     (void)wire_get_video(f, &video);
     (void)wire_get_audio(f, &audio);

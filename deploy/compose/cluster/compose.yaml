@@ -36,6 +36,7 @@ x-settings: &settings
   WEIR_SITE_URL: http://${SITE_HOST:-localhost}:8081
   WEIR_LISTEN_WHIP: "*:1945"
   WEIR_MEDIA_ENCODE: on_demand
+  WEIR_MEDIA_ENCODE_BUDGET: auto
   WEIR_ACCOUNTS_WATCH_HISTORY_DAYS: "180"
   # The address from which a proxy connects, if .env names one.
   WEIR_HTTP_TRUSTED_PROXIES:

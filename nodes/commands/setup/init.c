@@ -272,6 +272,7 @@ static int compose(struct init *in, struct error *err)
     }
     put_secret(d, "accounts.key");
     draft_put(d, "media.encode", config_encode_name(CONFIG_ENCODE_ON_DEMAND));
+    draft_put(d, "media.encode_budget", "auto");
     draft_put(d, "accounts.watch_history_days", "180");
     draft_put(d, "http.metrics_from", HTTP_NETWORKS_PRIVATE);
     if (in->site.url[0] != '\0') {

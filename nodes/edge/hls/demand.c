@@ -7,6 +7,7 @@
 #include "nodes/edge/listings/kept.h"
 #include "nodes/runtime/calls/calls.h"
 #include "nodes/services/video/ladder_plan.h"
+#include "nodes/services/viewers/expected.h"
 #include "proto/calls/media.pb-c.h"
 
 #define REPEAT_NS        4000000000U /* several fit into the time for which a request counts */
@@ -21,14 +22,14 @@
 #define SEGMENTS_HOLD_TARGETS (EDGE_BLOCK_TARGETS - 1)
 #define SAME_END_US           100000
 
-static void report(struct edge_demand *d, const struct node *node,
-                   const struct lifecycle_channel *c, unsigned bit, uint64_t repeat_ns)
+static void report(uint64_t *reported_ns, const struct node *node,
+                   const struct lifecycle_channel *c, uint32_t requested, uint64_t repeat_ns)
 {
     uint64_t now_ns = env_now_ns(node->env);
-    if (d->reported_ns[bit] != 0 && now_ns - d->reported_ns[bit] < repeat_ns) {
+    if (*reported_ns != 0 && now_ns - *reported_ns < repeat_ns) {
         return;
     }
-    d->reported_ns[bit] = now_ns;
+    *reported_ns = now_ns;
     const struct config_node *worker = node_named(node, c->worker_node);
     if (worker == NULL || views_rules(node->views, VIEW_LIFECYCLE, c->partition) < VIEW_RULES_10) {
         return;
@@ -36,7 +37,8 @@ static void report(struct edge_demand *d, const struct node *node,
     Weir__WorkerDemandRequest request = WEIR__WORKER_DEMAND_REQUEST__INIT;
     request.channel = message_text(c->name);
     request.worker_epoch = c->worker_epoch;
-    request.requested = 1U << bit;
+    request.requested = requested;
+    request.viewers = viewers_expected(node, c);
     (void)call_node(node, worker, &request.base, NULL, NULL, NULL);
 }
 
@@ -45,14 +47,21 @@ void edge_demand_rendition(struct edge_demand *d, const struct node *node,
                            const struct lifecycle_channel *c, const struct lifecycle_rendition *r)
 {
     if (r->id != 0 && r->id < WIRE_RENDITIONS) {
-        report(d, node, c, r->id, r->is_paused ? REPEAT_PAUSED_NS : REPEAT_NS);
+        report(&d->reported_ns[r->id], node, c, 1U << r->id,
+               r->is_paused ? REPEAT_PAUSED_NS : REPEAT_NS);
     }
 }
 
 void edge_demand_thumbnail(struct edge_demand *d, const struct node *node,
                            const struct lifecycle_channel *c)
 {
-    report(d, node, c, WIRE_THUMBNAILS, REPEAT_NS);
+    report(&d->reported_ns[WIRE_THUMBNAILS], node, c, 1U << WIRE_THUMBNAILS, REPEAT_NS);
+}
+
+void edge_demand_audience(uint64_t *reported_ns, const struct node *node,
+                          const struct lifecycle_channel *c)
+{
+    report(reported_ns, node, c, 0, REPEAT_NS);
 }
 
 bool edge_demand_is_pending(const struct lifecycle_channel *c, const struct lifecycle_rendition *r)

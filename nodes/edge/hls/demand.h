@@ -1,4 +1,5 @@
-/* Reports the requests for a channel's qualities and thumbnails to its worker.
+/* Reports the requests for a channel's qualities and thumbnails to its worker, with the size of its
+ * audience.
  *
  * Every viewer's reloads reach a home, also through caches. Reports are repeated while requests
  * last, so a lost one or a new worker needs no recovery. Front loop. */
@@ -19,6 +20,9 @@ void edge_demand_rendition(struct edge_demand *d, const struct node *node,
                            const struct lifecycle_channel *c, const struct lifecycle_rendition *r);
 void edge_demand_thumbnail(struct edge_demand *d, const struct node *node,
                            const struct lifecycle_channel *c);
+/* For instant mode, whose links request their qualities themselves: reports only the audience. */
+void edge_demand_audience(uint64_t *reported_ns, const struct node *node,
+                          const struct lifecycle_channel *c);
 /* True for a rendition that is paused, or has not caught up after a pause. */
 bool edge_demand_is_pending(const struct lifecycle_channel *c, const struct lifecycle_rendition *r);
 /* Call it for each state of the channel. */

@@ -2,12 +2,15 @@
  * of the view. */
 #include <sys/param.h>
 
+#include "config/budget.h"
+#include "media/budget/offer.h"
 #include "media/codec/codec.h"
 #include "media/package/rendition.h"
 #include "nodes/edge/edge.h"
 #include "nodes/edge/hls/text.h"
 #include "nodes/edge/hls/variants.h"
 #include "nodes/services/video/source_copy.h"
+#include "nodes/services/viewers/expected.h"
 #include "nodes/site/stream_settings.h"
 #include "views/lifecycle/peak.h"
 
@@ -200,6 +203,25 @@ static bool is_offered(const struct lifecycle_channel *c, const struct lifecycle
                                !edge_rendition_stale(c, r) && !has_usable(c, 0, UINT64_MAX));
 }
 
+/* A bit for each of c->renditions that is paused, and kept from an audience of this size. One that
+ * runs costs nothing more, so it stays listed when the audience shrinks. */
+static uint32_t withheld_bits(const struct edge *e, const struct lifecycle_channel *c)
+{
+    struct rendition ladder[LIFECYCLE_RENDITIONS_MAX] = {0};
+    uint32_t paused = 0;
+    if (e->node->config->media_encode_policy == CONFIG_BUDGET_NO) {
+        return 0;
+    }
+    for (unsigned i = 0; i < c->n_renditions; i++) {
+        const struct lifecycle_rendition *r = c->renditions[i];
+        if (!edge_rendition_stale(c, r)) {
+            ladder[i] = rendition_of(r->name);
+        }
+        paused |= (uint32_t)r->is_paused << i;
+    }
+    return paused & ~offer_paused_bits(ladder, c->n_renditions, viewers_expected(e->node, c));
+}
+
 bool edge_live_is_split(const struct lifecycle_channel *c)
 {
     struct edge_variant list[LIFECYCLE_RENDITIONS_MAX];
@@ -257,10 +279,11 @@ int edge_render_master(const struct edge *e, const struct lifecycle_channel *c,
     const bool has_gaps =
         edge_gaps_of(e->node->views, c->name, c->broadcast.id, INT64_MAX).in_any_rendition;
     struct edge_variant list[LIFECYCLE_RENDITIONS_MAX];
+    const uint32_t withheld = withheld_bits(e, c);
     unsigned n = 0;
     for (unsigned i = 0; i < c->n_renditions; i++) {
         const struct lifecycle_rendition *r = c->renditions[i];
-        if (is_offered(c, r)) {
+        if (is_offered(c, r) && (withheld >> i & 1) == 0) {
             list[n++] =
                 (struct edge_variant){r, edge_live_bandwidth(e, c, r), average_of(c, r, has_gaps),
                                       lists_earlier_formats(e, r, options->is_tv)};

@@ -21,6 +21,7 @@ struct from_worker {
     int64_t heard_ms;
     int64_t cut_us;   /* the channel's, when the ring was last trimmed for a cut */
     uint64_t version; /* the channel's, when its cues were last read */
+    uint64_t reported_ns;
     struct http_call *dial;
     struct env_stream *link;
     struct bytes in;
@@ -152,6 +153,9 @@ static void poll_link(struct instant_source *s)
     }
     w->version = c->version;
     w->epoch = c->worker_epoch;
+    if (w->rendition != 0) {
+        edge_demand_audience(&w->reported_ns, s->node, c);
+    }
     const struct config_node *worker =
         w->dial == NULL && w->link == NULL ? node_named(s->node, c->worker_node) : NULL;
     if (worker != NULL) {

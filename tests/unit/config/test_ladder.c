@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "config/budget.h"
 #include "config/config.h"
 
 static void ladder__is_normalised(void **state)
@@ -91,6 +92,19 @@ static void encode__is_always_unless_chosen(void **state)
                      WEIR_ECONFIG);
 }
 
+static void budget__is_off_unless_chosen_and_takes_a_limit(void **state)
+{
+    (void)state;
+    assert_int_equal(config_parse("f", NODE, &config, NULL), 0);
+    assert_int_equal(config.media_encode_policy, CONFIG_BUDGET_NO);
+    assert_int_equal(config_parse("f", NODE "\nmedia.encode_budget = Auto", &config, NULL), 0);
+    assert_int_equal(config.media_encode_policy, CONFIG_BUDGET_AUTO);
+    assert_int_equal(config_parse("f", NODE "\nmedia.encode_budget = 1", &config, NULL), 0);
+    assert_int_equal(config.media_encode_policy, 1);
+    assert_int_equal(config_parse("f", NODE "\nmedia.encode_budget = 80%", &config, NULL),
+                     WEIR_ECONFIG);
+}
+
 static void encode__owners_can_be_kept_from_raising_the_cost(void **state)
 {
     (void)state;
@@ -119,6 +133,7 @@ int main(void)
         cmocka_unit_test(ladder__is_limited_to_whole_names),
         cmocka_unit_test(encoder__is_one_of_the_known_in_any_case),
         cmocka_unit_test(encode__is_always_unless_chosen),
+        cmocka_unit_test(budget__is_off_unless_chosen_and_takes_a_limit),
         cmocka_unit_test(encode__owners_can_be_kept_from_raising_the_cost),
         cmocka_unit_test(srt__may_share_the_number_of_a_tcp_port),
     };

@@ -28,6 +28,7 @@ weir_test(encoder SOURCES worker/test_encoder.c media_golden.c media_encode.c DE
   LIBS -Wl,--wrap=av_hwdevice_ctx_create,--wrap=avcodec_find_encoder_by_name,--wrap=avcodec_open2,--wrap=avcodec_send_frame)
 weir_test(media_profiles SOURCES worker/test_profiles.c DEPS media base PKGS libavcodec libavutil)
 weir_test(media_ladder SOURCES worker/test_ladder.c media_golden.c LIBS -Wl,--wrap=overload_frame DEPS media base)
+weir_test(media_offer SOURCES test_offer.c DEPS media base)
 weir_test(media_extras SOURCES worker/test_extras.c LIBS -Wl,--wrap=sound_config DEPS media base)
 weir_test(media_join SOURCES package/test_join.c DEPS media base)
 weir_test(downmix SOURCES worker/test_downmix.c DEPS media base PKGS libavcodec libavutil)

@@ -21,10 +21,12 @@
 #define ROUND_S    5
 #define FULL       (1u << 1)
 #define SMALL      (1u << 2)
+#define BOTH       (FULL | SMALL)
 
 static const unsigned *capacity; /* for each round */
 /* On demand: the bits that are needed in each round. NULL: rungs never pause. */
 static const uint32_t *needed;
+static const uint32_t *refused; /* the same, by the node's budget; NULL: it has none */
 
 void __wrap_overload_frame(struct overload *o, const struct overload_frame *f);
 void __wrap_overload_frame(struct overload *o, const struct overload_frame *f)
@@ -47,6 +49,7 @@ static struct run {
         uint32_t pictures, declared_rate;
     } made[RENDITIONS][PARTS_MAX];
     unsigned n[RENDITIONS], pauses[RENDITIONS], thumbnails;
+    unsigned loads[1 << RENDITIONS]; /* whole samples, by the rungs that they cover */
 } r;
 
 static int source_part(void *data, const struct packager_part *part)
@@ -84,6 +87,8 @@ static void read_output(void)
     struct wire_part p;
     struct wire_rendition d;
     struct wire_thumbnail t;
+    struct wire_load load;
+    memset(r.loads, 0, sizeof(r.loads));
     memset(r.n, 0, sizeof(r.n));
     memset(r.pauses, 0, sizeof(r.pauses));
     r.thumbnails = 0;
@@ -98,6 +103,8 @@ static void read_output(void)
                 (struct made){p, load_be32(run + 8), rates[p.rendition]};
         } else if (f.type == WIRE_THUMBNAIL && wire_get_thumbnail(&f, &t) == 0) {
             r.thumbnails += t.width == 160 && t.height == 120 && t.len > 0;
+        } else if (f.type == WIRE_LOAD && wire_get_load(&f, &load) == 0) {
+            r.loads[load.moving] += load.ticks >= 2 * CMAF_VIDEO_HZ && load.cpu_us > 0;
         }
     }
 }
@@ -118,7 +125,9 @@ static void await_needed(uint32_t bits)
 static void run_round(unsigned i)
 {
     if (needed != NULL) {
-        ladder_demand(r.ladder, &(struct demand_bits){.needed = needed[i]});
+        ladder_demand(r.ladder, &(struct demand_bits){.needed = needed[i],
+                                                      .has_budget = refused != NULL,
+                                                      .refused = refused != NULL ? refused[i] : 0});
     }
     if (needed != NULL && i == 3) {
         ladder_request_thumbnail(r.ladder);
@@ -179,7 +188,7 @@ static void run(const unsigned *rounds, unsigned n)
     }
     close(r.outlet.fd);
     outlet_close(&r.outlet);
-    needed = NULL;
+    needed = refused = NULL;
 }
 
 /* At the start of that segment: it has all pictures, or is thin; and it was declared so. */
@@ -257,6 +266,44 @@ static void rung_that_resumes__moves_beside_a_larger_one_on_a_slow_machine(void 
     assert_int_equal(r.n[1], r.n[0]);
 }
 
+static void rungs_that_the_budget_refuses__are_thin_in_any_order_and_return(void **state)
+{
+    (void)state;
+    needed = (const uint32_t[]){BOTH, BOTH, BOTH, BOTH, BOTH};
+    const uint32_t rounds[] = {0, SMALL, BOTH, FULL, 0};
+    refused = rounds;
+    run((const unsigned[]){2, 2, 2, 2, 2}, 5);
+    for (unsigned i = 0; i < 5; i++) {
+        assert_moves(1, (i * ROUND_S + 3) / 2, (rounds[i] & FULL) == 0);
+        assert_moves(2, (i * ROUND_S + 3) / 2, (rounds[i] & SMALL) == 0);
+    }
+    assert_true(r.loads[BOTH] > 0 && r.loads[FULL] > 0 && r.loads[SMALL] > 0);
+}
+
+static void rung_that_is_refused__resumes_thin(void **state)
+{
+    (void)state;
+    needed = (const uint32_t[]){SMALL, BOTH, BOTH};
+    refused = (const uint32_t[]){0, FULL, FULL};
+    run((const unsigned[]){2, 2, 2}, 3);
+    assert_true(r.n[1] > 0);
+    for (unsigned i = 0; i < r.n[1]; i++) {
+        assert_true(r.made[1][i].pictures <= 2 && r.made[1][i].declared_rate == 0);
+    }
+    assert_moves(2, 6, true);
+}
+
+static void demand__lasts_as_long_as_a_grant_says(void **state)
+{
+    struct demand d;
+    (void)state;
+    demand_init(&d, &(struct wire_start){.on_demand = BOTH, .paused = FULL});
+    demand_grant(&d, &(struct wire_grant){.linger_ms = 14000});
+    assert_false(demand_advance(&d, 0));
+    assert_false(demand_advance(&d, (int64_t)13 * CMAF_VIDEO_HZ));
+    assert_true(demand_advance(&d, (int64_t)14 * CMAF_VIDEO_HZ));
+}
+
 static void demand__lasts_beyond_the_last_request_and_link(void **state)
 {
     struct demand d;
@@ -278,6 +325,9 @@ int main(void)
         cmocka_unit_test(rungs_without_viewers__are_only_described),
         cmocka_unit_test(rungs_on_demand__pause_and_resume_in_the_past_by_their_cost),
         cmocka_unit_test(rung_that_resumes__moves_beside_a_larger_one_on_a_slow_machine),
+        cmocka_unit_test(rungs_that_the_budget_refuses__are_thin_in_any_order_and_return),
+        cmocka_unit_test(rung_that_is_refused__resumes_thin),
+        cmocka_unit_test(demand__lasts_as_long_as_a_grant_says),
         cmocka_unit_test(demand__lasts_beyond_the_last_request_and_link),
         cmocka_unit_test(rungs__become_thin_from_the_top_and_return),
         cmocka_unit_test(rungs__begin_thin_on_a_machine_that_is_busy_from_the_start),

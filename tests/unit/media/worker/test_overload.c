@@ -65,6 +65,20 @@ static void preset__steps_down_before_a_rung_is_dropped_and_up_again(void **stat
     }
 }
 
+static void worker_with_a_budget__reports_before_it_drops_a_rung(void **state)
+{
+    static const int64_t slow[] = {1, 40, 80, 160};
+    struct machine m = {0};
+    (void)state;
+    overload_init(&m.overload, 3);
+    m.overload.has_budget = true;
+    run(&m, 3, slow);
+    assert_true(m.overload.is_behind);
+    assert_int_equal(m.overload.active, 3);
+    run(&m, 5, slow); /* the budget has not helped */
+    assert_int_equal(m.overload.active, 2);
+}
+
 static void rung__is_dropped_soon_and_restored_when_there_is_time(void **state)
 {
     struct machine m = {0};
@@ -102,6 +116,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(backlog__of_a_new_worker_drops_nothing),
         cmocka_unit_test(preset__steps_down_before_a_rung_is_dropped_and_up_again),
+        cmocka_unit_test(worker_with_a_budget__reports_before_it_drops_a_rung),
         cmocka_unit_test(rung__is_dropped_soon_and_restored_when_there_is_time),
         cmocka_unit_test(rung__that_never_fits_is_tried_less_and_less),
         cmocka_unit_test(all_rungs__are_dropped_after_a_long_halt),

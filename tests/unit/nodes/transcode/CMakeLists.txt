@@ -16,6 +16,8 @@ weir_test(legacy_recorder SOURCES test_legacy_recorder.c
   DEPS nodes/transcode nodes/shared views store media net clients/log proto log config base)
 weir_test(transcode_input SOURCES test_input.c ../../media/media_golden.c
   DEPS nodes/transcode media base)
+weir_test(transcode_allocation SOURCES test_allocation.c DEPS nodes/transcode media base)
+weir_test(transcode_budget SOURCES test_budget.c LIBS virtual_env DEPS nodes/transcode media base)
 weir_test(transcode_division SOURCES test_division.c DEPS nodes/transcode media base)
 weir_test(transcode_hardware SOURCES test_hardware.c LIBS -Wl,--wrap=env_dir_list DEPS nodes/transcode base)
 weir_test(transcode_relay SOURCES test_relay.c DEPS nodes/transcode media base

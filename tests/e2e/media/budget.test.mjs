@@ -1,0 +1,171 @@
+// One budget for a node's encoding, and ladders that grow with the audience. Only one node
+// transcodes, and it may encode one quality, so no test needs a full machine.
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { after, before, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Child } from '../lib/child.mjs';
+import { Cluster, until } from '../lib/cluster.mjs';
+import { masterPlaylist, mediaPlaylist } from '../lib/hls.mjs';
+import { nonHomeOf } from '../lib/homes.mjs';
+import { instantUrl, watchInstant } from '../lib/instant.mjs';
+import { offers, recording, workerOf } from '../lib/media.mjs';
+import { total } from '../lib/metrics.mjs';
+import { ffmpegInput } from '../lib/names.mjs';
+import { FPS, SMALL, stream } from '../lib/recording.mjs';
+import { Relay } from '../lib/relay.mjs';
+
+const CONFIG = `${SMALL}media.ladder = 72p 54p 36p audio
+media.encode = on_demand
+media.encode_budget = 1
+relay.steering = no`;
+const SHARED = ['source', '72p', '36p', 'audio'];
+const ALL = ['source', '72p', '54p', '36p', 'audio'];
+const FILM_S = 240;
+
+let cluster, away, relay, largeKey, crowd;
+const encoders = {};
+const audiences = [];
+before(async () => {
+  const configOf = (name) => (name === 'f1' ? '' : 'node.roles = log ingest edge chat api');
+  cluster = await Cluster.start(CONFIG, undefined, 3, { fronts: 1, configOf });
+  const { key } = await cluster.channel('small');
+  ({ key: largeKey } = await cluster.channel('large'));
+  away = await nonHomeOf(cluster, 'large');
+  relay = await Relay.start(cluster);
+  encoders.small = stream(away, key, FILM_S, { burst: 6 });
+  encoders.large = stream(away, largeKey, FILM_S, { burst: 6 });
+});
+after(async () => {
+  await Promise.all(audiences.map((audience) => audience.leave()));
+  await Promise.all(Object.values(encoders).map((encoder) => encoder.stop()));
+  await cluster?.stop();
+});
+
+/** So many viewers reload a playlist until they leave. */
+function watch(server, channel, name, viewers) {
+  const url = `${server.http}/hls/${channel}/${name}.m3u8`;
+  const left = new AbortController();
+  const { signal } = left;
+  async function reload(number) {
+    const headers = { 'user-agent': `viewer ${number} of ${name}` };
+    while (!signal.aborted) {
+      await fetch(url, { headers, signal })
+        .then((response) => response.text())
+        .catch(() => {});
+      await sleep(3000, undefined, { signal }).catch(() => {});
+    }
+  }
+  const all = Array.from({ length: viewers }, (_, number) => reload(number));
+  const audience = {
+    async leave() {
+      left.abort();
+      await Promise.all(all);
+    },
+  };
+  audiences.push(audience);
+  return audience;
+}
+
+/** The frames a second that ffmpeg finds in the newest complete segment. */
+async function frameRateOf(channel, name) {
+  const folder = `/hls/${channel}/`;
+  const { segments } = (await mediaPlaylist(away, `${folder}${name}.m3u8`)).parsed;
+  const { uri, map, duration } = segments.findLast((segment) => segment.uri);
+  const files = [map.uri, uri].map((file) => away.http + folder + file);
+  const input = [
+    '-protocol_whitelist',
+    'concat,http,https,tls,tcp',
+    '-i',
+    `concat:${files.join('|')}`,
+  ];
+  const output = '-an -fps_mode passthrough -f framemd5 -'.split(' ');
+  const player = new Child('ffmpeg', ['-v', 'error', ...input, ...output]);
+  assert.equal((await player.ended).code, 0, player.err);
+  return player.out.match(/^0,/gm).length / duration;
+}
+
+function moves(channel, name) {
+  const hasAll = async () => (await frameRateOf(channel, name)) > FPS - 1;
+  return until(`all frames in ${name} of ${channel}`, hasAll, 60_000, 1000);
+}
+
+function hasOnlyKeyframes(channel, name) {
+  const hasFew = async () => (await frameRateOf(channel, name)) < FPS / 2;
+  return until(`few frames in ${name} of ${channel}`, hasFew, 60_000, 1000);
+}
+
+const logOfWorker = (channel) => readFileSync(workerOf(cluster, channel).node.log, 'utf8');
+
+test('a small audience is offered two of the three qualities', async () => {
+  await offers(away, 'small', SHARED);
+  await offers(relay, 'large', SHARED);
+  assert.equal(workerOf(cluster, 'small').node, workerOf(cluster, 'large').node);
+});
+
+test('its viewer gets all frames while the budget has room', async () => {
+  watch(away, 'small', '36p', 1);
+  await moves('small', '36p');
+  assert.equal(await total(cluster, 'weir_transcode_refusals_total'), 0);
+});
+
+test('the ladder grows with the viewers at a relay', async () => {
+  crowd = watch(relay, 'large', 'source', 130);
+  await offers(away, 'large', ALL);
+});
+
+test('the large stream takes the place of the small one, also for instant mode', async () => {
+  const viewer = watchInstant(instantUrl(relay, 'large', '54p'));
+  audiences.push({ leave: () => viewer.socket.close() });
+  await hasOnlyKeyframes('small', '36p');
+  const lastSecond = () => viewer.chunks.filter(({ time }) => time > viewer.chunks.at(-1).time - 1);
+  await until('all frames in instant mode', () => lastSecond().length >= FPS - 1);
+  assert.equal(await total(cluster, 'weir_transcode_refused_qualities{reason="limit"}'), 1);
+  assert.match(logOfWorker('small'), /quality_refused channel=small quality=36p reason=limit/);
+  assert.doesNotMatch(logOfWorker('large'), /quality_refused channel=large/);
+  viewer.socket.close();
+});
+
+test('the small audience gets its quality back when that viewer has left', async () => {
+  await moves('small', '36p');
+  assert.match(logOfWorker('small'), /quality_granted channel=small quality=36p/);
+});
+
+test('ffmpeg opens every variant, and plays the one that is not refused', async () => {
+  await offers(away, 'large', ALL);
+  const input = ffmpegInput(`${away.http}/hls/large/master.m3u8`);
+  const output = `-map 0:p:3:v -frames:v ${3 * FPS} -f framemd5 -`.split(' ');
+  const player = new Child('ffmpeg', ['-v', 'error', ...input, ...output]);
+  assert.equal((await player.ended).code, 0, player.err);
+  assert.match(player.out, /^#dimensions 0: 64x36$/m);
+  assert.equal(player.out.match(/^0,/gm).length, 3 * FPS);
+});
+
+test('a refused quality sends its viewers to the smaller one', async () => {
+  const viewers = ['72p', '36p'].map((name) => watch(relay, 'large', name, 1));
+  const status = async () => (await away.fetch('/hls/large/72p.m3u8')).status;
+  await until('404 for 72p', async () => (await status()) === 404, 60_000, 500);
+  assert.ok(!(await masterPlaylist(away, '/hls/large/master.m3u8')).includes('72p.m3u8'));
+  await moves('large', '36p');
+  await viewers[0].leave();
+});
+
+test('the large audience keeps its quality at a new worker', async () => {
+  const { pid } = workerOf(cluster, 'large');
+  process.kill(pid, 'SIGKILL');
+  await until('another worker', () => workerOf(cluster, 'large').pid !== pid);
+  const newest = async (name) => (await mediaPlaylist(away, `/hls/large/${name}.m3u8`)).last;
+  const last = await until('the source', () => newest('source'));
+  await until('new segments', async () => (await newest('36p')) > last + 2);
+  await moves('large', '36p');
+  assert.doesNotMatch(logOfWorker('large'), /quality_refused channel=large quality=36p/);
+});
+
+test('the next broadcast begins with the ladder of the last audience', async () => {
+  await crowd.leave();
+  await encoders.large.stop();
+  await recording(away, 'large');
+  await Promise.all(audiences.map((audience) => audience.leave()));
+  encoders.large = stream(away, largeKey, 30, { burst: 6 });
+  await offers(away, 'large', ALL);
+});
