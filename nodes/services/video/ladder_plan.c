@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "config/budget.h"
 #include "media/intake/plan.h"
 #include "media/package/rendition.h"
 #include "net/json/grow.h"
@@ -33,6 +34,7 @@ struct inventory {
     struct plan broken; /* they lack segments without a pause, as after a failover */
     uint32_t ids;       /* a bit for each */
     bool has_paused, has_audio;
+    bool has_budget; /* media.encode_budget */
 };
 
 /* The source's row has only its last format. Paused renditions tell of a larger one before. */
@@ -62,6 +64,13 @@ static int64_t tolerance_of(const struct inventory *in, const struct lifecycle_r
     return in->recording->broadcast.ended_ms != 0 ? LADDER_SHORTER_US : in->source_us / 10;
 }
 
+/* A budget can leave a quality on demand only its keyframes for hours. No record says whether it
+ * has, so even one with all segments is encoded again. */
+static bool may_lack_frames(const struct inventory *in, const struct lifecycle_rendition *r)
+{
+    return in->has_budget && r->has_paused && rendition_of(r->name).kind == RENDITION_ENCODED;
+}
+
 static int note_rendition(void *data, const struct lifecycle_rendition *r)
 {
     struct inventory *in = data;
@@ -85,6 +94,8 @@ static int note_rendition(void *data, const struct lifecycle_rendition *r)
         if (rc == 1) {
             in->plan->incomplete[in->plan->n_incomplete++] = quality;
         }
+    } else if (may_lack_frames(in, r)) {
+        return 0;
     } else if (last.span.to.position_us + tolerance_us < in->source_us) {
         if (r->has_paused || in->recording->broadcast.ended_ms == 0) {
             return 0;
@@ -173,6 +184,7 @@ int ladder_plan(const struct node *node, struct recording *r, struct ladder_plan
     }
     /* The copy of a source in another codec never pauses, so only lower qualities are planned. */
     struct inventory in = {r, ret_plan, whole.to.position_us, .input.common = true};
+    in.has_budget = node->config->media_encode_policy != CONFIG_BUDGET_NO;
     rc = lifecycle_renditions(node->views, r->channel, r->id, note_rendition, &in);
     if (rc != 0) {
         return rc;

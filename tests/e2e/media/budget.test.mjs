@@ -9,7 +9,7 @@ import { Cluster, until } from '../lib/cluster.mjs';
 import { masterPlaylist, mediaPlaylist } from '../lib/hls.mjs';
 import { nonHomeOf } from '../lib/homes.mjs';
 import { instantUrl, watchInstant } from '../lib/instant.mjs';
-import { offers, recording, workerOf } from '../lib/media.mjs';
+import { offers, probe, recording, workerOf } from '../lib/media.mjs';
 import { total } from '../lib/metrics.mjs';
 import { ffmpegInput } from '../lib/names.mjs';
 import { FPS, SMALL, stream } from '../lib/recording.mjs';
@@ -159,6 +159,15 @@ test('the large audience keeps its quality at a new worker', async () => {
   await until('new segments', async () => (await newest('36p')) > last + 2);
   await moves('large', '36p');
   assert.doesNotMatch(logOfWorker('large'), /quality_refused channel=large quality=36p/);
+});
+
+test('the recording gets a refused quality later, with all frames', async () => {
+  await encoders.small.stop();
+  const vod = await recording(away, 'small');
+  const framesOf = async (name) => (await probe(away.http + vod.of(name))).video.times.length;
+  const all = await framesOf('source');
+  const hasAll = async () => (await framesOf('36p')) >= all - 1;
+  await until('all frames in the recording', hasAll, 90_000, 2000);
 });
 
 test('the next broadcast begins with the ladder of the last audience', async () => {
