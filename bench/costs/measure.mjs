@@ -8,7 +8,7 @@ import { film, range } from '../lib/run.mjs';
 import { movesEnded, withSite } from '../scale/site.mjs';
 import { measureChat } from './chat.mjs';
 import { addOthers, measureLinks, NO_HOME, printPartitions } from './idle.mjs';
-import { measureLadder } from './ladder.mjs';
+import { measureLadder, measureWorker } from './ladder.mjs';
 import { HOMES, meter, OTHERS, PARTITIONS, printCost } from './meter.mjs';
 import { measurePages } from './pages.mjs';
 import { measureRelays } from './relays.mjs';
@@ -26,10 +26,13 @@ function occupyHalfOfTheCores() {
 /** On the quiet machine, as a user of `weir plan --measure` does. */
 function measureProbe() {
   const { costs } = JSON.parse(execFileSync(weir, ['plan', '--measure', '--show-costs', '--json']));
-  printCost('probe', costs.find(({ name }) => name === 'probe').value, 'us');
+  for (const probe of ['probe', 'encoding_probe']) {
+    printCost(probe, costs.find(({ name }) => name === probe).value, 'us');
+  }
 }
 
 measureProbe();
+await measureWorker();
 occupyHalfOfTheCores();
 await measureRelays();
 const links = await measureLinks();

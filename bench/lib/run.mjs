@@ -47,6 +47,16 @@ export function film(path, size, rate, bitrate) {
   return path;
 }
 
+/** The source whose transcoding `weir plan` describes: 8 s of 1080p60, with B-frames as from OBS. */
+export function plannedSource(path, mbit, { width = 1920, height = 1080, fps = 60 } = {}) {
+  const rate = `${1000 * mbit}k`;
+  const options = words(`-v error -f lavfi -i testsrc2=size=${width}x${height}:rate=${fps}
+    -f lavfi -i sine=sample_rate=48000 -t 8 -c:v libx264 -preset veryfast -g ${2 * fps}
+    -sc_threshold 0 -b:v ${rate} -maxrate ${rate} -bufsize ${rate} -nal-hrd cbr -c:a aac`);
+  execFileSync('ffmpeg', [...options, path]);
+  return path;
+}
+
 export function sendFilm(path, url, speed = 1) {
   const input = words(`-v quiet -readrate ${speed} -stream_loop -1 -i`);
   return start('ffmpeg', [...input, path, ...words('-c copy -flush_packets 1 -f flv'), url]);

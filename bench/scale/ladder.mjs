@@ -1,14 +1,16 @@
-// Two streams of 1080p60 with a ladder on demand. Every quality of the first one has viewers, and
-// the second one has none.
+// Two streams of 1080p60 with a ladder on demand. Every offered quality of the first one has
+// viewers, and the second one has none.
 import { join } from 'node:path';
 import { sleep, until } from '../../tests/e2e/lib/cluster.mjs';
-import { masterPlaylist } from '../../tests/e2e/lib/hls.mjs';
+import { masterPlaylist, mediaPlaylist } from '../../tests/e2e/lib/hls.mjs';
 import { offers } from '../../tests/e2e/lib/media.mjs';
-import { film, range } from '../lib/run.mjs';
+import { plannedSource, range } from '../lib/run.mjs';
 import { startStreams, startWatching, whileServed } from './load.mjs';
 import { cpuOfNodes, evenChannels, LOG_NODES, totalCpu, withSite } from './site.mjs';
 
 const QUALITIES = ['720p', '480p', '360p', '160p', 'audio']; // the ladder that the plan assumes
+// What the same viewers take if the budget gives them the ladder of a small audience.
+const SHARED_QUALITIES = ['360p', '360p', '360p', '160p', 'audio'];
 const STREAMS = 2;
 const PARTITIONS = 8;
 const MBIT = 3;
@@ -17,44 +19,67 @@ const LOWER_VIEWERS = 4; // of each quality
 const CALM_MS = 5000;
 const RESTORE_MS_MAX = 180_000;
 
-async function startLoad(cluster) {
+/** Returns a function that tells whether the worker has stepped down to its cheap preset. It must
+ * see all segments of the quality, because x264 writes its options only when it starts. */
+export function followPreset(node, channel, quality) {
+  const seen = new Set();
+  let isCheap = false;
+  return async () => {
+    const { uris } = await mediaPlaylist(node, `/hls/${channel}/${quality}.m3u8`);
+    for (const uri of uris.filter((each) => !seen.has(each))) {
+      seen.add(uri);
+      const segment = await (await node.get(`/hls/${channel}/${uri}`)).arrayBuffer();
+      const starts = Buffer.from(segment)
+        .toString('latin1')
+        .match(/ subme=\d+ /g);
+      if (starts) isCheap = starts.at(-1) === ' subme=1 ';
+    }
+    return isCheap;
+  };
+}
+
+async function startLoad(cluster, qualities) {
   const { nodes } = cluster;
   const channels = await evenChannels(cluster, STREAMS);
   for (const { name } of channels) {
     await cluster.admin('PUT', `/api/admin/channels/${name}/ladder`, { ladder: QUALITIES.join() });
   }
-  const file = film(join(cluster.dir, 'film.mp4'), '1920x1080', 60, `${MBIT}M`);
+  const file = plannedSource(join(cluster.dir, 'film.mp4'), MBIT);
   await startStreams(channels, file, (channel) => nodes[channels.indexOf(channel)]);
   const [channel] = channels;
-  await offers(nodes[0], channel.name, ['source', ...QUALITIES]);
+  await offers(nodes[0], channel.name, ['source', ...new Set(qualities)]);
   const watch = (rendition, n) =>
     startWatching(range(n).map((i) => ({ channel, rendition, node: nodes[i % nodes.length] })));
   const viewers = [];
   // Qualities that resume together can overload a small machine.
-  for (const quality of QUALITIES) viewers.push(...(await watch(quality, LOWER_VIEWERS)));
+  for (const quality of qualities) viewers.push(...(await watch(quality, LOWER_VIEWERS)));
   viewers.push(...(await watch('source', SOURCE_VIEWERS)));
   return { channel, viewers };
 }
 
-/** A quality that catches up can make the worker drop others for a while. They then answer 404. */
-function untilAllAreServed(viewers) {
+/** A quality that catches up can make the worker drop others for a while. They then answer 404.
+ * It also leaves the worker with the cheap preset, which the plan does not describe. */
+function untilAllAreServed(viewers, isCheapened) {
   const isCalm = async () => {
     for (const viewer of viewers) viewer.failures = 0;
     await sleep(CALM_MS);
-    return viewers.every(({ failures }) => failures === 0);
+    return !(await isCheapened()) && viewers.every(({ failures }) => failures === 0);
   };
   return until('a worker that keeps up with the whole ladder', isCalm, RESTORE_MS_MAX);
 }
 
 /** Resolves with a site for plan_error.mjs. */
-export function measureLadder(seconds) {
-  const site = { fronts: 0, partitions: PARTITIONS, linesOf: () => 'media.encode = on_demand' };
-  return withSite(site, async (cluster) => {
-    const { channel, viewers } = await startLoad(cluster);
-    await untilAllAreServed(viewers);
+export function measureLadder(seconds, { hasBudget }) {
+  const lines = `media.encode = on_demand\nmedia.encode_budget = ${hasBudget ? 'auto' : 'no'}`;
+  const qualities = hasBudget ? SHARED_QUALITIES : QUALITIES;
+  return withSite({ fronts: 0, partitions: PARTITIONS, linesOf: () => lines }, async (cluster) => {
+    const [node] = cluster.nodes;
+    const { channel, viewers } = await startLoad(cluster, qualities);
+    const isCheapened = hasBudget ? () => false : followPreset(node, channel.name, '160p');
+    await untilAllAreServed(viewers, isCheapened);
     const { result } = await whileServed({ viewers }, () => cpuOfNodes(cluster, seconds));
-    const master = await masterPlaylist(cluster.nodes[0], `/hls/${channel.name}/master.m3u8`);
-    if (master.length <= QUALITIES.length) {
+    const master = await masterPlaylist(node, `/hls/${channel.name}/master.m3u8`);
+    if (master.length <= new Set(qualities).size || (await isCheapened())) {
       throw new Error('the machine is too slow for the ladder');
     }
     const cpuOf = (part) => totalCpu(result, cluster.nodes, part);
@@ -71,6 +96,7 @@ export function measureLadder(seconds) {
         'logged-in': 0,
         pages: 0,
       },
+      flags: hasBudget ? [] : ['--no-budget'],
       cpu: { nodes: cpuOf('node'), workers: cpuOf('workers') },
     };
   });

@@ -74,7 +74,8 @@ const LINES = {
       ...Object.fromEntries(effort.checked.map((n) => [`nodes_${n}`, () => siteWithNodes(n)])),
       players: () => measureRelayed(effort.loadSeconds, { hasPages: false }),
       pages: () => measureRelayed(effort.loadSeconds, { hasPages: true }),
-      ladder: () => measureLadder(effort.loadSeconds),
+      ladder: () => measureLadder(effort.loadSeconds, { hasBudget: false }),
+      small_audience: () => measureLadder(effort.loadSeconds, { hasBudget: true }),
     };
     print('scale.plan_error', await planError(sites, values.costs), '%', 1);
   },

@@ -27,15 +27,17 @@ function compare(name, predicted, measured) {
   return error;
 }
 
-/** Each of `sites` runs a site. It resolves with the `options` that describe it to the plan, and
- * the `cpu` time of its parts in ms/s. `costs` is an optional file. */
+/** Each of `sites` runs a site. It resolves with the `options` and `flags` that describe it to the
+ * plan, and the `cpu` time of its parts in ms/s. `costs` is an optional file. */
 export async function planError(sites, costs) {
-  const { speed } = plan({ streams: 1, viewers: 0 }, '--measure');
+  const { speed, encoding_speed: encodingSpeed } = plan({ streams: 1, viewers: 0 }, '--measure');
+  const machine = { speed, 'encoding-speed': encodingSpeed, costs };
   print('scale.speed', speed, 'x', 2);
+  print('scale.encoding_speed', encodingSpeed, 'x', 2);
   const [ofSites, ofParts] = [[], []];
   for (const [name, run] of Object.entries(sites)) {
-    const { options, cpu } = await run();
-    const cores = plan({ ...options, speed, costs }, '--even', '--plain').busy_cores;
+    const { options, flags = [], cpu } = await run();
+    const cores = plan({ ...options, ...machine }, '--even', '--plain', ...flags).busy_cores;
     const parts = Object.keys(cpu);
     const predicted = (part) => 1000 * sum(PARTS[part], (member) => cores[member]);
     const measured = (part) => cpu[part];

@@ -24,7 +24,8 @@ struct amount_range {
 struct arguments {
     struct plan_site site;
     const char *costs_path;
-    double top_viewers, speed; /* 0: not given */
+    double top_viewers;      /* 0: not given */
+    struct plan_speed speed; /* the same */
     bool measures, shows_costs, is_json;
 };
 
@@ -79,8 +80,17 @@ static void finish_arguments(struct cli_parser *p)
     if (site->relays > 0 && site->nodes == 0) {
         cli_refuse(p, "--relays needs --nodes; without both, the plan chooses their numbers");
     }
-    if (a->measures && a->speed > 0) {
+    if (a->measures && a->speed.nodes > 0) {
         cli_refuse(p, "give either --measure or --speed");
+    }
+    if (a->measures && a->speed.encoding > 0) {
+        cli_refuse(p, "give either --measure or --encoding-speed");
+    }
+    if (a->speed.nodes == 0) {
+        a->speed.nodes = 1;
+    }
+    if (a->speed.encoding == 0) {
+        a->speed.encoding = a->speed.nodes;
     }
     if (site->unwatched_percent == NOT_GIVEN) {
         site->unwatched_percent = site->is_even ? 0 : UNWATCHED_PERCENT;
@@ -127,6 +137,8 @@ static const struct cli_option options[] = {
      .initial = "10"},
     {"--always", NULL, "Streams are transcoded even while nobody watches them",
      CLI_FLAG(site.encodes_always)},
+    {"--no-budget", NULL, "Small audiences get the whole ladder too (media.encode_budget = no)",
+     CLI_FLAG(site.has_no_budget)},
     {"--chat", "N", "Chat messages per minute (default: one for ten viewers)",
      AMOUNT(chat_per_minute, "", 0, 1e10)},
     {"--users", "N", "Accounts (default: five for each viewer)", AMOUNT(users, "", 0, 1e11)},
@@ -160,10 +172,12 @@ static const struct cli_option options[] = {
     {"--partitions", "N", "Partitions of chat and lifecycle",
      AMOUNT(partitions, "", 1, CONFIG_PARTITIONS_MAX)},
     {.help = "Costs and output:"},
-    {"--measure", NULL, "Measure this machine's speed for 3 s, and plan for such cores",
+    {"--measure", NULL, "Measure this machine's speed for a few seconds, and plan for such cores",
      CLI_FLAG(measures)},
     {"--speed", "N", "Speed of a core, as --measure has printed it",
-     ANY_AMOUNT(speed, "x", 0.01, 100)},
+     ANY_AMOUNT(speed.nodes, "x", 0.01, 100)},
+    {"--encoding-speed", "N", "The same for encoding (default: that of --speed)",
+     ANY_AMOUNT(speed.encoding, "x", 0.01, 100)},
     {"--costs", "FILE", "Unit costs that replace the built-in ones", CLI_TEXT(costs_path)},
     {"--show-costs", NULL, "Print the unit costs instead of a plan", CLI_FLAG(shows_costs)},
     {"--json", NULL, "Print JSON", CLI_FLAG(is_json)},
@@ -205,6 +219,22 @@ static enum cli_exit show_plan(const struct arguments *a, const struct plan_cost
     return check_fit(&report);
 }
 
+static int measure_speed(struct plan_speed *ret_speed, struct error *err)
+{
+    double step_us = 0, frame_us = 0;
+    int rc = plan_probe_measure(MEASURE_S / 2.0, &step_us, err);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = plan_probe_encoding(MEASURE_S / 2.0, &frame_us, err);
+    if (rc != 0) {
+        return rc;
+    }
+    ret_speed->nodes = plan_cost_table[COST_PROBE].value / step_us;
+    ret_speed->encoding = plan_cost_table[COST_ENCODING_PROBE].value / frame_us;
+    return 0;
+}
+
 static int run_command(const struct cli_call *call)
 {
     struct arguments *a = call->args;
@@ -214,16 +244,10 @@ static int run_command(const struct cli_call *call)
     if (a->costs_path != NULL && plan_costs_read(&costs, a->costs_path, &err) != 0) {
         return cli_fail(CLI_USAGE, "%s", err.text);
     }
-    if (a->measures) {
-        double probe_us = 0;
-        if (plan_probe_measure(MEASURE_S, &probe_us, &err) != 0) {
-            return cli_fail(CLI_FAILED, "--measure has failed: %s", err.text);
-        }
-        a->speed = plan_cost_table[COST_PROBE].value / probe_us;
+    if (a->measures && measure_speed(&a->speed, &err) != 0) {
+        return cli_fail(CLI_FAILED, "--measure has failed: %s", err.text);
     }
-    if (a->speed > 0) {
-        plan_costs_scale(&costs, a->speed);
-    }
+    plan_costs_scale(&costs, a->speed);
     if (!a->shows_costs) {
         return (int)show_plan(a, &costs);
     }

@@ -6,11 +6,11 @@
 #define DERIVED NULL
 
 const struct plan_cost_row plan_cost_table[COST_COUNT] = {
-    [COST_FRONT_IDLE] = {"front_idle", 1520, "us/s", "costs", "an idle front node"},
+    [COST_FRONT_IDLE] = {"front_idle", 3400, "us/s", "costs", "an idle front node"},
     [COST_HOME_PARTITION] = {"home_partition", 53.1, "us/s", "costs",
                              "an idle partition at one home"},
     [COST_LOG_IDLE] = {"log_idle", 144, "us/s", "costs", "an idle shard of the log"},
-    [COST_LOG_REPLICA] = {"log_replica", 63, "us/s", "costs", "an idle replica"},
+    [COST_LOG_REPLICA] = {"log_replica", 285, "us/s", "costs", "an idle replica"},
     [COST_LOG_LINK] = {"log_link", 41.1, "us/s", "costs",
                        "one end of the link between a front node and a shard"},
     [COST_LOG_RECORD] = {"log_record", 1460, "us", "costs",
@@ -56,9 +56,12 @@ const struct plan_cost_row plan_cost_table[COST_COUNT] = {
     [COST_VIEWER] = {"viewer", 188, "us/s", "costs", "an LL-HLS viewer"},
     [COST_VIEWER_MBIT] = {"viewer_mbit", 107, "us/s", "costs", "more for each Mbit/s"},
     [COST_HTTPS_MBIT] = {"https_mbit", 55.3, "us/s", "costs", "more for each Mbit/s with HTTPS"},
-    [COST_LADDER_CORES] = {"ladder_cores", 2.7, "cores", "costs", "encoding a ladder from 1080p60"},
-    [COST_LADDER_DECODING] = {"ladder_decoding", 0.3, "x", "costs",
+    [COST_LADDER_CORES] = {"ladder_cores", 2.76, "cores", "costs",
+                           "encoding a ladder from 1080p60"},
+    [COST_LADDER_DECODING] = {"ladder_decoding", 0.275, "x", "costs",
                               "the part of that which even its smallest quality needs"},
+    [COST_LADDER_SHARED] = {"ladder_shared", 0.1, "x", "costs",
+                            "the part that 360p adds to that for a small audience"},
     [COST_LADDER_MEMORY] = {"ladder_memory", 119, "MB", "soak", "its worker"},
     [COST_WORKER_MEMORY] = {"worker_memory", 15, "MB", DERIVED, "a worker without encoding"},
     [COST_PROCESS_MEMORY] = {"process_memory", 70, "MB", "steady",
@@ -126,4 +129,6 @@ const struct plan_cost_row plan_cost_table[COST_COUNT] = {
     [COST_PICTURE_FETCHES] = {"picture_fetches", 2, "1/h", DERIVED,
                               "pictures that a page requests and no cache has"},
     [COST_PROBE] = {"probe", 37.6, "us", "costs", "a step of the work that --measure times"},
+    [COST_ENCODING_PROBE] = {"encoding_probe", 43000, "us", "costs",
+                             "a frame of the transcoding that --measure times"},
 };

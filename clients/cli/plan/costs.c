@@ -1,5 +1,6 @@
 #include "clients/cli/plan/costs.h"
 
+#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -10,6 +11,8 @@
 #define PREFIX     "costs."
 #define SEPARATORS " \t="
 #define VALUE_MAX  1e9
+/* Of a node's CPU time. It follows the processor, and not the price of a system call. */
+#define COMPUTING_SHARE 0.6
 
 void plan_costs_init(struct plan_costs *ret_costs)
 {
@@ -17,7 +20,7 @@ void plan_costs_init(struct plan_costs *ret_costs)
         ret_costs->of[i] = plan_cost_table[i].value;
         ret_costs->is_from_file[i] = false;
     }
-    ret_costs->speed = 1;
+    ret_costs->speed = (struct plan_speed){.nodes = 1, .encoding = 1};
 }
 
 /* The share of each cost that follows the speed of the probe. The rest, such as waking a core or
@@ -29,25 +32,40 @@ static const double scaled_share[COST_COUNT] = {
     [COST_STREAM] = 0.2,      [COST_STREAM_MBIT] = 0.8,   [COST_WORKER] = 0.4,
     [COST_FETCH_SEND] = 0.8,  [COST_FETCH_RECEIVE] = 0.1, [COST_VIEWER] = 0.4,
     [COST_VIEWER_MBIT] = 0.1, [COST_PAGE_REQUEST] = 0.3,  [COST_PAGE_FORWARDED] = 0.9,
-    [COST_PAGE_CACHED] = 0.7, [COST_PROBE] = 1,           [COST_LADDER_CORES] = 1,
-    [COST_SEARCH] = 1,
+    [COST_PAGE_CACHED] = 0.7, [COST_PROBE] = 1,           [COST_SEARCH] = 1,
+    [COST_FRONT_IDLE] = 0.8,
 };
 
-static double factor_at(enum plan_cost cost, double speed)
+static bool is_cpu_time(enum plan_cost cost)
 {
-    return 1 - scaled_share[cost] + scaled_share[cost] / speed;
+    const char *unit = plan_cost_table[cost].unit;
+    return strcmp(unit, "us") == 0 || strcmp(unit, "us/s") == 0;
+}
+
+/* A processor's mitigations slow down the probe's system calls much more than a node's other work.
+ * Encoding makes none, so the ratio of the two speeds corrects that. */
+static double factor_at(enum plan_cost cost, struct plan_speed speed)
+{
+    if (cost == COST_LADDER_CORES || cost == COST_ENCODING_PROBE) {
+        return 1 / speed.encoding;
+    }
+    double factor = 1 - scaled_share[cost] + scaled_share[cost] / speed.nodes;
+    if (cost == COST_PROBE || !is_cpu_time(cost)) {
+        return factor;
+    }
+    return factor * (1 - COMPUTING_SHARE + COMPUTING_SHARE * speed.nodes / speed.encoding);
 }
 
 bool plan_costs_is_scaled(const struct plan_costs *costs, enum plan_cost cost)
 {
-    return scaled_share[cost] > 0 && !costs->is_from_file[cost];
+    return !costs->is_from_file[cost] && fabs(factor_at(cost, costs->speed) - 1) > 1e-9;
 }
 
-void plan_costs_scale(struct plan_costs *costs, double speed)
+void plan_costs_scale(struct plan_costs *costs, struct plan_speed speed)
 {
     for (unsigned i = 0; i < COST_COUNT; i++) {
         enum plan_cost cost = (enum plan_cost)i;
-        if (plan_costs_is_scaled(costs, cost)) {
+        if (!costs->is_from_file[cost]) {
             costs->of[i] *= factor_at(cost, speed) / factor_at(cost, costs->speed);
         }
     }
@@ -99,7 +117,8 @@ static int parse_line(struct plan_costs *costs, char *line, struct error *err)
         return error_set(err, WEIR_ECONFIG, "expected a line such as '" PREFIX "%s %g %s'",
                          row->name, row->value, row->unit);
     }
-    if ((i == COST_LOG_IO_SHARE || i == COST_LADDER_DECODING) && value > 1) {
+    bool is_share = i == COST_LOG_IO_SHARE || i == COST_LADDER_DECODING || i == COST_LADDER_SHARED;
+    if (is_share && value > 1) {
         return error_set(err, WEIR_ECONFIG, "%s must be from 0 to 1", row->name);
     }
     costs->of[i] = value;

@@ -45,6 +45,7 @@ enum plan_cost {
     COST_HTTPS_MBIT,
     COST_LADDER_CORES,
     COST_LADDER_DECODING,
+    COST_LADDER_SHARED,
     COST_LADDER_MEMORY,
     COST_WORKER_MEMORY,
     COST_PROCESS_MEMORY,
@@ -86,6 +87,7 @@ enum plan_cost {
     COST_PICTURE_UPLOADS,
     COST_PICTURE_FETCHES,
     COST_PROBE,
+    COST_ENCODING_PROBE,
     COST_COUNT,
 };
 
@@ -98,10 +100,15 @@ struct plan_cost_row {
 };
 extern const struct plan_cost_row plan_cost_table[COST_COUNT];
 
+/* Of a machine, relative to that of the built-in costs. */
+struct plan_speed {
+    double nodes, encoding;
+};
+
 struct plan_costs {
     double of[COST_COUNT];
     bool is_from_file[COST_COUNT];
-    double speed; /* of the machine, relative to that of the built-in costs */
+    struct plan_speed speed;
 };
 
 void plan_costs_init(struct plan_costs *ret_costs);
@@ -110,9 +117,9 @@ void plan_costs_init(struct plan_costs *ret_costs);
 int plan_costs_parse(struct plan_costs *costs, const char *file, char *text, struct error *err);
 int plan_costs_read(struct plan_costs *costs, const char *path, struct error *err);
 
-/* Whether plan_costs_scale() changes that cost. It never changes one from a file. */
+/* Whether plan_costs_scale() has changed that cost. It never changes one from a file. */
 bool plan_costs_is_scaled(const struct plan_costs *costs, enum plan_cost cost);
 /* Makes them those of a machine with that speed. */
-void plan_costs_scale(struct plan_costs *costs, double speed);
+void plan_costs_scale(struct plan_costs *costs, struct plan_speed speed);
 
 #endif

@@ -4,6 +4,8 @@
 
 #include <math.h>
 
+#include "clients/cli/plan/encoding.h"
+
 #define US               1e-6
 #define FIXED_PARTITIONS 9    /* of the topics that are not keyed by channel */
 #define SAMPLE_PER_S     20   /* the default of chat.sample_per_s */
@@ -36,15 +38,12 @@ struct model {
 struct channel {
     double viewers, logged_in, messages;
     double pages;
-    double offered;          /* lower qualities */
-    double lower_viewers;    /* of each of them */
-    double encoded, decoded; /* shares of the time: of one such quality, and of the source */
+    struct plan_encoding ladder;
 };
 
 /* Of one channel, per second. CPU time is in microseconds. */
 struct work {
     double log, homes, other_fronts, worker, relays;
-    double ladder; /* the share of a whole ladder's CPU time */
     double records, syncs;
     double node_requests;
     double home_fetches, relay_fetches; /* qualities that leave its homes, and that leave relays */
@@ -105,14 +104,13 @@ static void add_video_records(const struct model *m, double records, struct work
 
 static double stored_mbit(const struct model *m, const struct channel *c)
 {
-    return m->site->mbit * (1 + c->encoded * m->cost[COST_LADDER_BYTES]);
+    return m->site->mbit * (1 + c->ladder.bytes);
 }
 
 static void add_stream(const struct model *m, const struct channel *c, struct work *w)
 {
     const double *cost = m->cost;
-    double lower = c->offered * c->encoded;
-    double decoding = cost[COST_LADDER_DECODING];
+    double lower = c->ladder.offered * c->ladder.encoded;
     add_video_records(m, (1 + lower) * cost[COST_RENDITION_RECORDS], w);
     w->homes += (1 + lower * cost[COST_LOWER_QUALITY]) * cost[COST_STREAM];
     w->homes += stored_mbit(m, c) * cost[COST_STREAM_MBIT];
@@ -122,7 +120,6 @@ static void add_stream(const struct model *m, const struct channel *c, struct wo
     }
     w->other_fronts += m->away * cost[COST_STREAM_FORWARDED];
     w->worker += cost[COST_WORKER] + m->site->mbit * cost[COST_WORKER_MBIT];
-    w->ladder = decoding * c->decoded + (1 - decoding) * c->encoded;
 }
 
 /* A report of watch time costs its homes at most as much as a message. */
@@ -173,9 +170,10 @@ static double cost_of_viewers(const struct model *m, const struct channel *c)
 /* Counts each quality once for each of `places` where it has viewers, at most `max` times. */
 static double watched_at(const struct channel *c, double places, double max)
 {
-    double of_source = occupied(places, c->viewers - c->offered * c->lower_viewers);
-    double of_lower = fmin(occupied(places, c->lower_viewers), c->encoded * fmin(places, max));
-    return fmin(of_source, max) + c->offered * of_lower;
+    double of_source = occupied(places, c->viewers - c->ladder.offered * c->ladder.lower_viewers);
+    double of_lower =
+        fmin(occupied(places, c->ladder.lower_viewers), c->ladder.encoded * fmin(places, max));
+    return fmin(of_source, max) + c->ladder.offered * of_lower;
 }
 
 static void add_viewers_at_nodes(const struct model *m, const struct channel *c, struct work *w)
@@ -310,17 +308,6 @@ double plan_top_percent_min(const struct plan_site *site)
     return second > 0 ? 100 * second / (second + others) : 100;
 }
 
-/* Viewers come and choose independently.
- * So a quality with v viewers on average has none for e^-v of the time. */
-static void add_ladder(const struct model *m, struct channel *c)
-{
-    double viewers = c->viewers * m->site->lower_percent / 100;
-    c->offered = fmax(0, m->cost[COST_LADDER_QUALITIES] - 1);
-    c->lower_viewers = viewers / fmax(1, c->offered);
-    c->encoded = m->site->encodes_always ? 1 : 1 - exp(-c->lower_viewers);
-    c->decoded = m->site->encodes_always ? 1 : 1 - exp(-viewers);
-}
-
 /* How many channels after the first `before` count as equal. */
 static double equals_after(const struct plan_site *site, double before)
 {
@@ -343,7 +330,7 @@ static struct channel channel_at(const struct model *m, double before, double n)
         .messages = share * site->chat_per_minute / 60,
     };
     if (before < ladders_of(site)) {
-        add_ladder(m, &c);
+        c.ladder = plan_encoding_of(site, m->cost, c.viewers);
     }
     return c;
 }
@@ -354,7 +341,7 @@ static double encoded_qualities(const struct model *m)
     while (before < ladders_of(m->site)) {
         double n = equals_after(m->site, before);
         struct channel c = channel_at(m, before, n);
-        all += n * c.offered * c.encoded;
+        all += n * c.ladder.offered * c.ladder.encoded;
         before += n;
     }
     return all;
@@ -372,10 +359,10 @@ static void add_channels(const struct model *m, struct plan_demand *d)
         d->log_cores += n * w.log * US;
         d->front_cores += n * (w.homes + w.other_fronts) * US;
         d->worker_cores += n * w.worker * US;
-        d->encoding_cores += n * w.ladder * m->cost[COST_LADDER_CORES];
-        d->decoded_streams += n * c.decoded;
-        d->offered_qualities += n * c.offered;
-        d->encoded_qualities += n * c.offered * c.encoded;
+        d->encoding_cores += n * c.ladder.cores;
+        d->decoded_streams += n * c.ladder.decoded;
+        d->offered_qualities += n * c.ladder.offered;
+        d->encoded_qualities += n * c.ladder.offered * c.ladder.encoded;
         d->relay_cores += n * w.relays * US;
         d->records += n * w.records;
         d->syncs += n * w.syncs;

@@ -29,6 +29,7 @@ struct plan_site {
     bool is_plain; /* viewers use HTTP */
     bool is_redundant;   /* it survives the failure of a machine */
     bool encodes_always; /* else on demand */
+    bool has_no_budget;  /* media.encode_budget = no: every stream offers its whole ladder */
     bool backs_up_media;
     /* The largest machine available. */
     double cores, gbit, disk_tb, syncs;

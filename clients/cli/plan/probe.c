@@ -7,6 +7,7 @@
 #include <sys/resource.h>
 
 #include "clients/blocking/wait.h"
+#include "media/worker/encoding/yardstick.h"
 
 #define ROUNDS         9  /* the median ignores those that other work has disturbed */
 #define STEPS_PER_LOOK 50 /* at the clock */
@@ -15,6 +16,13 @@
 #define TABLE_ENTRIES  (1U << 22) /* larger than a core's own caches */
 #define LOOKUPS        16
 #define HASH_PASSES    4
+
+/* One call of `run` does that many steps. */
+struct work {
+    int (*run)(void *data, struct error *err);
+    void *data;
+    unsigned steps;
+};
 
 struct probe {
     struct blocking_wait wait;
@@ -103,38 +111,54 @@ static double cpu_us(void)
            (double)(used.ru_utime.tv_usec + used.ru_stime.tv_usec);
 }
 
-static int run_round(struct probe *p, double round_us, double *ret_step_us, struct error *err)
-{
-    double before = cpu_us(), used = 0;
-    p->n_steps = 0;
-    do {
-        send_message(p, p->client);
-        int rc = wait_for_loopback(p, err);
-        if (rc != 0) {
-            return rc;
-        }
-        used = cpu_us() - before;
-    } while (used < round_us);
-    *ret_step_us = used / p->n_steps;
-    return 0;
-}
-
 static int compare_times(const void *a, const void *b)
 {
     double x = *(const double *)a, y = *(const double *)b;
     return (x > y) - (x < y);
 }
 
-static int run_rounds(struct probe *p, double seconds, double *ret_us, struct error *err)
+static int run_round(const struct work *work, double round_us, double *ret_step_us,
+                     struct error *err)
+{
+    double before = cpu_us(), used = 0, steps = 0;
+    do {
+        int rc = work->run(work->data, err);
+        if (rc != 0) {
+            return rc;
+        }
+        steps += work->steps;
+        used = cpu_us() - before;
+    } while (used < round_us);
+    *ret_step_us = used / steps;
+    return 0;
+}
+
+static int run_rounds(const struct work *work, double seconds, double *ret_us, struct error *err)
 {
     double times[ROUNDS] = {0};
-    int rc = wait_for_loopback(p, err); /* for the connection */
-    for (unsigned i = 0; i < ROUNDS && rc == 0; i++) {
-        rc = run_round(p, seconds * 1e6 / ROUNDS, &times[i], err);
+    for (unsigned i = 0; i < ROUNDS; i++) {
+        int rc = run_round(work, seconds * 1e6 / ROUNDS, &times[i], err);
+        if (rc != 0) {
+            return rc;
+        }
     }
     qsort(times, ROUNDS, sizeof(times[0]), compare_times);
     *ret_us = times[ROUNDS / 2];
-    return rc;
+    return 0;
+}
+
+static int exchange_messages(void *data, struct error *err)
+{
+    struct probe *p = data;
+    send_message(p, p->client);
+    return wait_for_loopback(p, err);
+}
+
+static int run_when_connected(struct probe *p, double seconds, double *ret_us, struct error *err)
+{
+    const struct work work = {.run = exchange_messages, .data = p, .steps = STEPS_PER_LOOK};
+    int rc = wait_for_loopback(p, err);
+    return rc != 0 ? rc : run_rounds(&work, seconds, ret_us, err);
 }
 
 static int run_over_loopback(struct probe *p, double seconds, double *ret_us, struct error *err)
@@ -148,7 +172,7 @@ static int run_over_loopback(struct probe *p, double seconds, double *ret_us, st
     rc = env_connect(env, "127.0.0.1", env_listener_port(listener), on_connected, p, &p->client,
                      err);
     if (rc == 0) {
-        rc = run_rounds(p, seconds, ret_us, err);
+        rc = run_when_connected(p, seconds, ret_us, err);
         env_stream_close(p->client, NULL, NULL);
     }
     if (p->server != NULL) {
@@ -169,5 +193,24 @@ int plan_probe_measure(double seconds, double *ret_us, struct error *err)
     }
     int rc = run_over_loopback(&p, seconds, ret_us, err);
     free(p.table);
+    return rc;
+}
+
+static int transcode_frames(void *data, struct error *err)
+{
+    return yardstick_run(data, err);
+}
+
+int plan_probe_encoding(double seconds, double *ret_us, struct error *err)
+{
+    struct yardstick *yardstick = NULL;
+    int rc = yardstick_new(&yardstick, err);
+    if (rc != 0) {
+        return rc;
+    }
+    const struct work work = {
+        .run = transcode_frames, .data = yardstick, .steps = YARDSTICK_FRAMES};
+    rc = run_rounds(&work, seconds, ret_us, err);
+    yardstick_free(yardstick);
     return rc;
 }

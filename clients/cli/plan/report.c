@@ -44,6 +44,9 @@ static struct configuration configuration_of(const struct plan_report *r)
         (void)snprintf(c.lines[c.n++], LINE_MAX_BYTES, "media.encode = %s",
                        r->site.encodes_always ? "always" : "on_demand");
     }
+    if (p->demand.ladders > 0 && !r->site.has_no_budget) {
+        (void)snprintf(c.lines[c.n++], LINE_MAX_BYTES, "media.encode_budget = auto");
+    }
     if (layout->relays > 0 && p->groups[0].kind == PLAN_ALL) {
         add_line(&c, "relay.processes = ", layout->processes, "");
     }
@@ -106,10 +109,13 @@ static void print_origin(const struct plan_costs *costs)
     if (has_costs_of_file(costs)) {
         printf("from the file; the others are ");
     }
-    if (costs->speed == 1) {
+    if (costs->speed.nodes == 1 && costs->speed.encoding == 1) {
         printf("those of the reference machine (see --measure)\n");
-    } else {
-        printf("for %s times the speed of the reference machine\n", COUNT(costs->speed));
+        return;
+    }
+    printf("for %s times the speed of the reference machine\n", COUNT(costs->speed.nodes));
+    if (costs->speed.encoding != costs->speed.nodes) {
+        printf("Encoding:   for %s times its speed\n", COUNT(costs->speed.encoding));
     }
 }
 
@@ -283,12 +289,13 @@ json_t *plan_report_json(const struct plan_report *report)
     json_t *pages = json_pack("{s:f, s:f}", "requests_per_s", d->page_requests, "at_nodes_per_s",
                               d->node_requests);
     json_t *pictures = json_pack("{s:f, s:f}", "count", d->pictures, "bytes", d->picture_bytes);
-    return json_pack(
-        "{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:f, s:f}", "machines",
-        machines_json(p), "layout", layout, "busy_cores", cores, "log", rates, "bits_per_s", bits,
-        "disk_bytes", disks, "configuration", configuration_json(configuration_of(report)),
-        "limits", limits_json(&report->limits), "qualities", qualities, "pages", pages, "pictures",
-        pictures, "recording_files", p->disks.files, "speed", report->costs->speed);
+    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:f, s:f, s:f}",
+                     "machines", machines_json(p), "layout", layout, "busy_cores", cores, "log",
+                     rates, "bits_per_s", bits, "disk_bytes", disks, "configuration",
+                     configuration_json(configuration_of(report)), "limits",
+                     limits_json(&report->limits), "qualities", qualities, "pages", pages,
+                     "pictures", pictures, "recording_files", p->disks.files, "speed",
+                     report->costs->speed.nodes, "encoding_speed", report->costs->speed.encoding);
 }
 
 /* --- Costs --- */
@@ -306,7 +313,7 @@ static struct origin origin_of(const struct plan_costs *costs, size_t i)
         (void)snprintf(origin.text, sizeof(origin.text), "measured by bench %s",
                        plan_cost_table[i].benchmark);
     }
-    if (costs->speed != 1 && plan_costs_is_scaled(costs, (enum plan_cost)i)) {
+    if (plan_costs_is_scaled(costs, (enum plan_cost)i)) {
         size_t len = strlen(origin.text);
         (void)snprintf(origin.text + len, sizeof(origin.text) - len, ", and scaled");
     }

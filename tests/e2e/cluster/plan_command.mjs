@@ -29,6 +29,15 @@ export async function checkPlan(run, cluster) {
   const faster = JSON.parse(await plan(...small, '--speed', '2', '--json'));
   const percent = (part) => Math.round((100 * faster.busy_cores[part]) / busy[part]);
   assert.deepEqual([faster.speed, percent('encoding')], [2, 50]);
+  const speeds = ['--speed=2', '--encoding-speed=4', '--json'];
+  const { encoding_speed: speed, busy_cores: cores } = JSON.parse(await plan(...small, ...speeds));
+  assert.deepEqual([speed, cores.log < faster.busy_cores.log], [4, true]);
+  assert.equal(Math.round((100 * cores.encoding) / busy.encoding), 25);
+  const whole = JSON.parse(await plan(...small, '--no-budget', '--json'));
+  assert.ok(whole.busy_cores.encoding > busy.encoding);
+  const budgetLines = (lines) => lines.filter((line) => line.includes('encode_budget'));
+  assert.deepEqual(budgetLines(configuration), ['media.encode_budget = auto']);
+  assert.deepEqual(budgetLines(whole.configuration), []);
   assert.match(await plan(...small, '--top', '900'), /^Top stream: 900 viewers$/m);
   assert.match(await plan(...small, '--nodes=4', '--relays=2'), /^log, front +4 .*\nrelay +2 /m);
   assert.deepEqual(large.pictures, { count: 400_000, bytes: 200_000 * (10_600 + 15_000) });
@@ -49,6 +58,7 @@ export async function checkPlan(run, cluster) {
     [[...small, '--top', '2k'], 2, /--top is more than --viewers/],
     [[...small, '--top', '1'], 2, /--top must be at least \d+/],
     [[...small, '--measure', '--speed', '2'], 2, /either --measure or --speed/],
+    [[...small, '--measure', '--encoding-speed', '2'], 2, /either --measure or --encoding-speed/],
     [[...small, '--nodes', '2', '--redundant'], 2, /--redundant needs at least three/],
     [[...small, '--relays', '2'], 2, /--relays needs --nodes/],
     [['--streams=1', '--viewers=100k', '--nodes=6', '--relays=1'], 1, /relays are too few/],

@@ -14,6 +14,8 @@ stream_forwarded=1040
 lower_quality=0.77
 ladder_cores=0.8
 ladder_decoding=0.36
+front_idle=1520
+log_replica=63
 `;
 const lines = (text: string) => text.trim().split(/\s*[;\n]\s*/);
 const since05 = (text: string) => (FORMAT >= 5 ? lines(text) : []);

@@ -39,7 +39,17 @@ const CHAT_AND_ALERTS: Listed = [
   /weir channel [gs]et .*\.out: adds "(chat_off off|alert_\w+)"$/,
 ];
 
+const PLAN_WITH_BUDGET: Listed = [
+  'The estimate is for a new site, whose small audiences share fewer qualities.',
+  /weir plan .*: adds " ?media\.encode_budget = auto"$/,
+  /weir plan .*\.out: (lacks|adds) "(all roles|Busy cores:|It is reached at| \d+ %) /,
+  /weir plan .*\.out: (lacks|adds) "(Nodes|Qualities|Log|Bandwidth|Disks|Files): /,
+  /weir plan .*\.out\.(machines|layout|busy_cores|log|limits)\b.*: was [\d.e-]+, is [\d.e-]+$/,
+  /weir plan .*\.out\.(bits_per_s|disk_bytes|qualities|recording_files)\b.*: was \d.*, is \d/,
+];
+
 const INTENDED_SINCE_04: Listed[] = [
+  PLAN_WITH_BUDGET,
   FLUID_FRAMES,
   CHAT_AND_ALERTS,
   REVALIDATED_DESCRIPTION,
@@ -121,6 +131,7 @@ const INTENDED_SINCE_04: Listed[] = [
 ];
 
 const INTENDED_SINCE_05: Listed[] = [
+  PLAN_WITH_BUDGET,
   FLUID_FRAMES,
   CHAT_AND_ALERTS,
   REVALIDATED_DESCRIPTION,

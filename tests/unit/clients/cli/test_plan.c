@@ -163,13 +163,13 @@ static void costs__of_a_wrong_file_are_refused_with_the_line(void **state)
 static void costs__of_cpu_time_follow_the_speed_unless_a_file_has_them(void **state)
 {
     static const enum plan_cost scaled[] = {COST_LOG_RECORD_BUSY, COST_SEARCH, COST_PROBE};
-    static const enum plan_cost kept[] = {COST_LOG_SYNCS, COST_USER_BYTES, COST_FRONT_IDLE};
+    static const enum plan_cost kept[] = {COST_LOG_SYNCS, COST_USER_BYTES, COST_LOG_IDLE};
     char text[] = "viewer 10";
     struct plan_costs costs;
     (void)state;
     plan_costs_init(&costs);
     assert_int_equal(plan_costs_parse(&costs, "f", text, NULL), 0);
-    plan_costs_scale(&costs, 2);
+    plan_costs_scale(&costs, (struct plan_speed){.nodes = 2, .encoding = 2});
     for (size_t i = 0; i < 3; i++) {
         assert_near(costs.of[scaled[i]], plan_cost_table[scaled[i]].value / 2);
         assert_near(costs.of[kept[i]], plan_cost_table[kept[i]].value);
@@ -177,8 +177,24 @@ static void costs__of_cpu_time_follow_the_speed_unless_a_file_has_them(void **st
     assert_near(costs.of[COST_VIEWER], 10);
     /* A single record mostly waits for wake-ups and syncs. */
     assert_near(costs.of[COST_LOG_RECORD], 0.85 * plan_cost_table[COST_LOG_RECORD].value);
-    plan_costs_scale(&costs, 1);
+    plan_costs_scale(&costs, (struct plan_speed){.nodes = 1, .encoding = 1});
     assert_near(costs.of[COST_LOG_RECORD], plan_cost_table[COST_LOG_RECORD].value);
+}
+
+static void costs__of_encoding_follow_only_the_speed_of_encoding(void **state)
+{
+    struct plan_costs costs;
+    (void)state;
+    plan_costs_init(&costs);
+    plan_costs_scale(&costs, (struct plan_speed){.nodes = 2, .encoding = 5});
+    assert_near(costs.of[COST_LADDER_CORES], plan_cost_table[COST_LADDER_CORES].value / 5);
+    assert_near(costs.of[COST_PROBE], plan_cost_table[COST_PROBE].value / 2);
+    assert_near(costs.of[COST_USER_BYTES], plan_cost_table[COST_USER_BYTES].value);
+    /* A node computes too. */
+    assert_near(costs.of[COST_SEARCH], plan_cost_table[COST_SEARCH].value * (0.4 / 2 + 0.6 / 5));
+    plan_costs_scale(&costs, (struct plan_speed){.nodes = 2, .encoding = 1});
+    assert_near(costs.of[COST_LADDER_CORES], plan_cost_table[COST_LADDER_CORES].value);
+    assert_false(plan_costs_is_scaled(&costs, COST_LADDER_CORES));
 }
 
 static void follows__cost_only_their_homes(void **state)
@@ -269,6 +285,9 @@ static void probe__takes_cpu_time(void **state)
     double us = 0;
     (void)state;
     assert_int_equal(plan_probe_measure(0.01, &us, NULL), 0);
+    assert_true(us > 0);
+    us = 0;
+    assert_int_equal(plan_probe_encoding(0.01, &us, NULL), 0);
     assert_true(us > 0);
 }
 
@@ -375,6 +394,7 @@ static void demand__has_only_the_qualities_that_are_watched(void **state)
     assert_near(demand_of(site, costs, 3).encoding_cores, 100);
 
     site.encodes_always = false;
+    site.has_no_budget = true;
     struct plan_demand d = demand_of(site, costs, 3);
     assert_true(d.encoding_cores == 0 && d.offered_qualities == 200);
     assert_near(d.records, 100);
@@ -382,7 +402,8 @@ static void demand__has_only_the_qualities_that_are_watched(void **state)
     site.viewers = 200 * 10 * log(2); /* each quality is watched half of the time */
     d = demand_of(site, costs, 3);
     assert_near(d.encoded_qualities, 100);
-    assert_near(d.encoding_cores, 0.4 * 75 + 0.6 * 50);
+    /* A fifth of these viewers takes only audio, which needs no decoder. */
+    assert_near(d.encoding_cores, 0.4 * 100 * (1 - pow(0.25, 0.8)) + 0.6 * 50);
     assert_near(d.records, 200);
     assert_near(d.stored_bits, 150 * 3e6);
 
@@ -393,6 +414,36 @@ static void demand__has_only_the_qualities_that_are_watched(void **state)
     site.unwatched_percent = 33;
     assert_near(demand_of(site, costs, 3).encoding_cores, 67);
     assert_near(demand_of(site, only(COST_VIEWER, 1), 3).front_cores, 1);
+}
+
+static void demand__of_a_small_audience_shares_two_qualities(void **state)
+{
+    static const struct {
+        double viewers, offered, cores;
+    } cases[] = {{99, 3, 0.4 + 0.1}, {101, 4, 0.4 + 0.6 * 0.45}, {201, 5, 1}};
+    struct plan_site site = site_of(1, 0);
+    struct plan_costs costs = only(COST_LADDER_CORES, 1);
+    (void)state;
+    costs.of[COST_LADDER_QUALITIES] = 6;
+    costs.of[COST_LADDER_DECODING] = 0.4;
+    costs.of[COST_LADDER_SHARED] = 0.1;
+    site.ladder_percent = site.lower_percent = 100;
+    site.encodes_always = false;
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        site.viewers = cases[i].viewers;
+        struct plan_demand d = demand_of(site, costs, 3);
+        assert_near(d.offered_qualities, cases[i].offered);
+        assert_near(d.encoding_cores, cases[i].cores);
+    }
+
+    site.viewers = 5 * log(2); /* 160p and audio run half of the time, and 360p seven eighths */
+    assert_near(demand_of(site, costs, 3).encoded_qualities, 0.5 + 0.5 + 0.875);
+    assert_near(demand_of(site, costs, 3).encoding_cores, 0.4 * 15 / 16 + 0.1 * 0.875);
+    site.has_no_budget = true;
+    assert_near(demand_of(site, costs, 3).encoding_cores, 0.4 * 15 / 16 + 0.6 * 0.5);
+    site.has_no_budget = false;
+    site.encodes_always = true;
+    assert_near(demand_of(site, costs, 3).encoding_cores, 1);
 }
 
 static void demand__has_forwarding_only_with_more_nodes_than_homes(void **state)
@@ -586,6 +637,7 @@ int main(void)
         cmocka_unit_test(costs__of_a_file_replace_only_those_that_it_names),
         cmocka_unit_test(costs__of_a_wrong_file_are_refused_with_the_line),
         cmocka_unit_test(costs__of_cpu_time_follow_the_speed_unless_a_file_has_them),
+        cmocka_unit_test(costs__of_encoding_follow_only_the_speed_of_encoding),
         cmocka_unit_test(webhook_deliveries__cost_every_front_node),
         cmocka_unit_test(follows__cost_only_their_homes),
         cmocka_unit_test(pictures__are_in_the_log_and_at_homes_and_reach_every_front_node),
@@ -597,6 +649,7 @@ int main(void)
         cmocka_unit_test(demand__of_relays_follows_their_processes_and_the_steering),
         cmocka_unit_test(demand__counts_every_viewer_and_stream_once),
         cmocka_unit_test(demand__has_only_the_qualities_that_are_watched),
+        cmocka_unit_test(demand__of_a_small_audience_shares_two_qualities),
         cmocka_unit_test(demand__has_forwarding_only_with_more_nodes_than_homes),
         cmocka_unit_test(demand__shares_syncs_among_the_records_of_a_busy_partition),
         cmocka_unit_test(plan__of_a_small_site_has_one_or_three_machines),
