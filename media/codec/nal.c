@@ -5,8 +5,10 @@
 #define AVCC_HEAD        5
 #define HVCC_LENGTH_SIZE 21 /* the byte that has it */
 #define HVCC_HEAD        22
+#define H264_REFERENCE   0x60 /* nal_ref_idc */
 
-enum { H264_SLICE = 1, H264_IDR = 5, H264_SPS = 7, H264_PPS = 8 };
+enum { H264_SLICE = 1, H264_IDR = 5, H264_SEI, H264_SPS, H264_PPS, H264_DELIMITER };
+enum { H264_FILLER = 12 };
 enum { HEVC_BLA = 16, HEVC_CRA = 21, HEVC_VPS = 32, HEVC_SPS, HEVC_PPS, HEVC_DELIMITER };
 
 bool nal_next(struct cursor *c, enum codec_video_id codec, struct nal_unit *ret_unit)
@@ -35,6 +37,23 @@ bool nal_is_open_key(enum codec_video_id codec, const uint8_t *frame, size_t len
         }
     }
     return false;
+}
+
+bool nal_is_disposable(enum codec_video_id codec, const uint8_t *frame, size_t len)
+{
+    struct cursor c;
+    struct nal_unit unit;
+    bool has_slice = false;
+    cursor_init(&c, frame, len);
+    while (codec == CODEC_H264 && nal_next(&c, codec, &unit)) {
+        if (unit.type == H264_SLICE && (unit.data[0] & H264_REFERENCE) == 0) {
+            has_slice = true;
+        } else if (unit.type != H264_SEI && unit.type != H264_DELIMITER &&
+                   unit.type != H264_FILLER) {
+            return false;
+        }
+    }
+    return has_slice;
 }
 
 void nal_break_link(enum codec_video_id codec, uint8_t *frame, size_t len)

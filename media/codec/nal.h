@@ -21,6 +21,10 @@ void nal_break_link(enum codec_video_id codec, uint8_t *frame, size_t len);
  * pictures refer to earlier ones, so browsers fail when they start there. */
 bool nal_is_open_key(enum codec_video_id codec, const uint8_t *frame, size_t len);
 
+/* True for a frame of H.264 that no other frame needs: it is no reference, and has no parameter
+ * sets. */
+bool nal_is_disposable(enum codec_video_id codec, const uint8_t *frame, size_t len);
+
 enum nal_parameters {
     NAL_PARAMETERS_NONE,  /* the frame has no sequence parameter set */
     NAL_PARAMETERS_SAME,  /* it has one, and all its sets are in the configuration */

@@ -307,6 +307,7 @@ static int encode(struct encoder *e)
 
 static int take_picture(struct encoder *e, const AVFrame *picture)
 {
+    e->scaler.is_cheap = e->preset == PRESET_LIVE_CHEAP;
     int av = av_frame_make_writable(e->scaled);
     return av < 0 ? av : scaler_run(&e->scaler, picture, e->scaled);
 }

@@ -58,6 +58,38 @@ static int follow_overload(struct pipeline *p, const char *why, struct error *er
     return changed && p->overload.active == 0 ? settle(p, rung_fill, err) : 0;
 }
 
+static bool is_needed(const struct pipeline *p, const struct wire_video *frame)
+{
+    const struct delayed_frames *delayed = decoder_delayed(p->decoder);
+    for (unsigned i = 0; i < p->n_rungs; i++) {
+        if (rung_needs(p->steps[i].rung, delayed, frame->dts + frame->composition)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum decoder_deblocking needed_deblocking(const struct pipeline *p)
+{
+    enum decoder_deblocking most = DEBLOCK_KEYFRAMES;
+    for (unsigned i = 0; i < p->n_rungs; i++) {
+        most = MAX(most, rung_deblocking(p->steps[i].rung));
+    }
+    return most;
+}
+
+static int decode(struct pipeline *p, const struct wire_video *frame, struct error *err)
+{
+    if (p->observer != NULL) {
+        return decoder_push(p->decoder, frame, err);
+    }
+    if (!is_needed(p, frame) && decoder_can_skip(p->decoder, frame)) {
+        return decoder_skip(p->decoder, frame, err);
+    }
+    decoder_set_deblocking(p->decoder, needed_deblocking(p));
+    return decoder_push(p->decoder, frame, err);
+}
+
 static int handle_video(struct pipeline *p, const struct item *item, int64_t waited_us,
                         struct error *err)
 {
@@ -74,7 +106,7 @@ static int handle_video(struct pipeline *p, const struct item *item, int64_t wai
         rc = decoder_new_parallel(p->steps[0].rung->source, p->decoder_threads, on_picture, p,
                                   &p->decoder, err);
     }
-    rc = rc < 0 ? rc : decoder_push(p->decoder, &item->video, err);
+    rc = rc < 0 ? rc : decode(p, &item->video, err);
     if (rc == WEIR_ECORRUPT) {
         overload_drop(&p->overload, 0, now_us);
         return follow_overload(p, err->text, err);
@@ -199,11 +231,23 @@ void pipeline_set_refused(struct pipeline *p, struct rung *r, bool is_refused)
     pipeline_add(p, r, !pipeline_has_room(p, r));
 }
 
+static bool has_better_decoder(const struct pipeline *other, const struct pipeline *p)
+{
+    if (other->decoder == NULL) {
+        return false;
+    }
+    /* Without an active rung, a decoder lacks the frames since the last key frame. */
+    if (p->overload.active == 0 || p->decoder == NULL) {
+        return true;
+    }
+    return other->overload.active > 0 && decoder_is_more_exact(other->decoder, p->decoder);
+}
+
 void pipeline_merge(struct pipeline *p, struct pipeline *other)
 {
     assert(other->n_rungs == 1);
-    if (p->overload.active == 0 && other->decoder != NULL) {
-        close_decoder(p); /* it lacks the frames since the last key frame */
+    if (has_better_decoder(other, p)) {
+        close_decoder(p);
         p->decoder = other->decoder;
         other->decoder = NULL;
         decoder_set_data(p->decoder, p);

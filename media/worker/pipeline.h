@@ -1,5 +1,8 @@
 /* One decoder, and the rungs that encode its pictures side by side.
  *
+ * It decodes only what its rungs need: it skips B-frames that all of them leave out, and deblocks
+ * fewer frames for small ones.
+ *
  * On a slow machine they use a cheaper preset, and then the most expensive ones become thin
  * (overload.h). When all are, only key frames are decoded. One thread at a time. */
 #ifndef MEDIA_WORKER_PIPELINE_H
@@ -18,7 +21,7 @@ struct pipeline {
     int64_t idle_us; /* of its thread since the last frame; the owner adds to it */
     struct crew crew;
     const struct AVFrame *picture; /* that the crew encodes */
-    decoder_cb observer;           /* gets each frame before the rungs; the owner may set it */
+    decoder_cb observer;           /* gets each frame, exact, before the rungs; may be set */
     void *observer_data;
     unsigned n_rungs;
     struct pipeline_step {
@@ -38,7 +41,8 @@ void pipeline_add(struct pipeline *p, struct rung *r, bool is_thin);
 void pipeline_remove(struct pipeline *p, const struct rung *r);
 /* `overload` does not count a refused rung, so it is thin. Admit one only before a key frame. */
 void pipeline_set_refused(struct pipeline *p, struct rung *r, bool is_refused);
-/* Takes the only rung of another pipeline, which has handled the same last item. */
+/* Takes the only rung of another pipeline, which has handled the same last item. Keeps the more
+ * exact decoder, so that the rung gets nothing that was decoded for smaller ones. */
 void pipeline_merge(struct pipeline *p, struct pipeline *other);
 /* False when that rung would be thin here. */
 bool pipeline_has_room(const struct pipeline *p, const struct rung *r);

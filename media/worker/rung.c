@@ -6,6 +6,10 @@
 #include "media/av.h"
 
 #define NEVER (INT64_MIN / 2)
+/* The source's lines, as a percentage of the rung's, from which scaling hides the blocks of single
+ * frames, and most of the errors that add up until a keyframe. */
+#define BLOCKS_PERCENT 150
+#define DRIFT_PERCENT  300
 
 void rung_init(struct rung *r, const struct rendition *what, const struct codec_video *source,
                struct sink *sink)
@@ -49,6 +53,12 @@ void rung_set_thin(struct rung *r, bool thin)
 static int64_t step_min(const struct rung *r)
 {
     return CMAF_VIDEO_HZ * 3 / 4 / r->what.fps;
+}
+
+/* Whether it encodes a picture that comes `step` ticks after the last one that it has encoded. */
+static bool takes(const struct rung *r, int64_t step, bool is_key)
+{
+    return is_key ? step > 0 : !r->thin && step > step_min(r);
 }
 
 /* --- The file profile --- */
@@ -181,9 +191,50 @@ int rung_picture(struct rung *r, const AVFrame *picture, struct error *err)
         sei_captions_add(&r->captions, side->data, side->size);
     }
     r->key_due = r->key_due || ffmpeg_is_key(picture);
-    int64_t step = picture->pts - r->encoded;
-    bool wanted = r->key_due ? step > 0 : !r->thin && step > step_min(r);
+    bool wanted = takes(r, picture->pts - r->encoded, r->key_due);
     return wanted ? encode(r, picture, picture->pts, err) : 0;
+}
+
+static bool begins_segment_by(const struct rung *r, int64_t pts)
+{
+    LIST_FOREACH(it, &r->follower.parts)
+    {
+        const struct follower_part *p = list_entry(it, struct follower_part, link);
+        if (!p->seen && p->part.last && follower_part_end(&p->part) <= pts) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool rung_needs(const struct rung *r, const struct delayed_frames *delayed, int64_t pts)
+{
+    if (r->file.frame_ticks > 0 || r->skipping || r->key_due || begins_segment_by(r, pts)) {
+        return true;
+    }
+    int64_t encoded = r->encoded;
+    for (unsigned i = 0; i < delayed->n && delayed->frames[i].pts < pts; i++) {
+        const struct delayed_frame *f = &delayed->frames[i];
+        if (!f->is_skipped && takes(r, f->pts - encoded, f->is_key)) {
+            encoded = f->pts;
+        }
+    }
+    return takes(r, pts - encoded, false);
+}
+
+enum decoder_deblocking rung_deblocking(const struct rung *r)
+{
+    const uint32_t source_percent = 100 * codec_video_lines(r->source) / r->what.lines;
+    if (r->file.frame_ticks > 0) {
+        return DEBLOCK_ALL;
+    }
+    /* A rung of 60 fps keeps its decoder when another one joins (decoder_is_more_exact), so that
+     * decoder must not drift. */
+    const bool may_drift = r->is_cheap && source_percent >= DRIFT_PERCENT && r->what.fps < 60;
+    if (r->thin || may_drift) {
+        return DEBLOCK_KEYFRAMES;
+    }
+    return source_percent >= BLOCKS_PERCENT ? DEBLOCK_ANCHORS : DEBLOCK_ALL;
 }
 
 int rung_fill(struct rung *r, struct error *err)

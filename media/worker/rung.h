@@ -8,6 +8,7 @@
 
 #include "media/package/follower.h"
 #include "media/package/rendition.h"
+#include "media/worker/decoder.h"
 #include "media/worker/encoding/file_encoder.h"
 #include "media/worker/sink.h"
 
@@ -42,6 +43,10 @@ void rung_set_thin(struct rung *r, bool thin);
 /* A part comes before the pictures behind it. */
 int rung_part(struct rung *r, const struct follower_part *part);
 int rung_picture(struct rung *r, const struct AVFrame *picture, struct error *err);
+/* False if it would leave out the picture at `pts`, after those that the decoder holds. */
+bool rung_needs(const struct rung *r, const struct delayed_frames *delayed, int64_t pts);
+/* What it needs of the decoder at its size and preset. */
+enum decoder_deblocking rung_deblocking(const struct rung *r);
 /* No more pictures come for the present parts. */
 int rung_fill(struct rung *r, struct error *err);
 /* The same, and completes them. */

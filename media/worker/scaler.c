@@ -140,5 +140,8 @@ int scaler_run(struct scaler *s, const AVFrame *from, AVFrame *to)
         scaler_close(s);
     }
     tag_colours(from, to);
-    return lanczos_applies(from, to) ? lanczos_run(&s->lanczos, from, to) : scale(s, from, to);
+    if (lanczos_applies(from, to)) {
+        return lanczos_run(&s->lanczos, from, to, s->is_cheap);
+    }
+    return scale(s, from, to);
 }

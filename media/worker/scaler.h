@@ -14,6 +14,7 @@ struct scaler {
         int width, height, format, full_range, matrix;
     } input;       /* that the context was made for */
     AVFrame *deep; /* a scaled HDR picture */
+    bool is_cheap; /* as for lanczos_run; the owner may set it before each frame */
 };
 
 void scaler_close(struct scaler *s);

@@ -4,9 +4,16 @@
 #include <stdlib.h>
 #include <zimg.h>
 
+#include "media/image/picture_frame.h"
+#include "media/worker/encoding/halve.h"
+
 #define PLANES   3
 #define LOBES    4
 #define SIDE_MIN 32 /* the filter must fit into the frame */
+/* A frame with this many times the lines can be halved. The filter then still has enough to
+ * shrink, and removes most of the aliasing. */
+#define HALVED_FROM 3
+#define ROUNDING    2 /* of a side, to an even length */
 
 /* Of zimg's buffers. FFmpeg guarantees no more on ARM64, and a stricter test would send some frames
  * of a stream to swscale, whose result differs. */
@@ -16,11 +23,21 @@
 #define ALIGNMENT 32 /* without AVX-512 */
 #endif
 
-void lanczos_close(struct lanczos *l)
+static void close_graph(struct lanczos *l)
 {
     zimg_filter_graph_free(l->graph);
     free(l->scratch);
-    *l = (struct lanczos){0};
+    l->graph = NULL;
+    l->scratch = NULL;
+    l->width = l->height = 0;
+}
+
+void lanczos_close(struct lanczos *l)
+{
+    close_graph(l);
+    for (int i = 0; i < LANCZOS_HALVINGS_MAX; i++) {
+        av_frame_free(&l->halves[i]);
+    }
 }
 
 static bool is_usable(const AVFrame *f)
@@ -63,7 +80,7 @@ static int open_graph(struct lanczos *l, const AVFrame *from, const AVFrame *to)
     params.resample_filter = ZIMG_RESIZE_LANCZOS;
     params.filter_param_a = LOBES;
     params.resample_filter_uv = ZIMG_RESIZE_BILINEAR;
-    lanczos_close(l);
+    close_graph(l);
     l->graph = zimg_filter_graph_build(&input, &output, &params);
     if (l->graph == NULL || zimg_filter_graph_get_tmp_size(l->graph, &size) != ZIMG_ERROR_SUCCESS ||
         posix_memalign(&l->scratch, ALIGNMENT, size) != 0) {
@@ -74,11 +91,32 @@ static int open_graph(struct lanczos *l, const AVFrame *from, const AVFrame *to)
     return 0;
 }
 
-int lanczos_run(struct lanczos *l, const AVFrame *from, AVFrame *to)
+static bool may_halve(const AVFrame *from, const AVFrame *to)
+{
+    return from->width % 4 == 0 && from->height % 4 == 0 &&
+           from->width >= HALVED_FROM * (to->width - ROUNDING) &&
+           from->height >= HALVED_FROM * (to->height - ROUNDING);
+}
+
+/* `*half` is kept for the next frame. */
+static int halve_into(const AVFrame *from, AVFrame **half)
+{
+    const int width = from->width / 2, height = from->height / 2;
+    if (*half == NULL || (*half)->width != width || (*half)->height != height) {
+        av_frame_free(half);
+        *half = picture_frame_new(width, height, AV_PIX_FMT_YUV420P);
+    }
+    if (*half == NULL) {
+        return AVERROR(ENOMEM);
+    }
+    halve(from, *half);
+    return 0;
+}
+
+static int resize(struct lanczos *l, const AVFrame *from, AVFrame *to)
 {
     zimg_image_buffer_const input = {.version = ZIMG_API_VERSION};
     zimg_image_buffer output = {.version = ZIMG_API_VERSION};
-    assert(lanczos_applies(from, to));
     int av = l->width != from->width || l->height != from->height ? open_graph(l, from, to) : 0;
     if (av < 0) {
         return av;
@@ -93,4 +131,17 @@ int lanczos_run(struct lanczos *l, const AVFrame *from, AVFrame *to)
     zimg_error_code_e code =
         zimg_filter_graph_process(l->graph, &input, &output, l->scratch, NULL, NULL, NULL, NULL);
     return code == ZIMG_ERROR_SUCCESS ? 0 : AVERROR_EXTERNAL;
+}
+
+int lanczos_run(struct lanczos *l, const AVFrame *from, AVFrame *to, bool is_cheap)
+{
+    assert(lanczos_applies(from, to));
+    for (int i = 0; is_cheap && i < LANCZOS_HALVINGS_MAX && may_halve(from, to); i++) {
+        int av = halve_into(from, &l->halves[i]);
+        if (av < 0) {
+            return av;
+        }
+        from = l->halves[i];
+    }
+    return resize(l, from, to);
 }

@@ -5,16 +5,20 @@
 
 #include "media/av.h"
 
+#define LANCZOS_HALVINGS_MAX 3
+
 /* Starts zeroed. */
 struct lanczos {
     struct zimg_filter_graph *graph;
     void *scratch;
     int width, height; /* of the graph's input */
+    AVFrame *halves[LANCZOS_HALVINGS_MAX];
 };
 
 void lanczos_close(struct lanczos *l);
 bool lanczos_applies(const AVFrame *from, const AVFrame *to);
-/* The size of `to` never changes. Negative: an error of FFmpeg. */
-int lanczos_run(struct lanczos *l, const AVFrame *from, AVFrame *to);
+/* The size of `to` never changes. `is_cheap` halves a much larger frame first, which saves
+ * time and makes it a little softer. Negative: an error of FFmpeg. */
+int lanczos_run(struct lanczos *l, const AVFrame *from, AVFrame *to, bool is_cheap);
 
 #endif

@@ -27,6 +27,8 @@ weir_test(worker SOURCES worker/test_worker.c media_golden.c media_encode.c
 weir_test(encoder SOURCES worker/test_encoder.c media_golden.c media_encode.c DEPS media base PKGS libavcodec libavutil
   LIBS -Wl,--wrap=av_hwdevice_ctx_create,--wrap=avcodec_find_encoder_by_name,--wrap=avcodec_open2,--wrap=avcodec_send_frame)
 weir_test(media_profiles SOURCES worker/test_profiles.c DEPS media base PKGS libavcodec libavutil)
+weir_test(media_decoding SOURCES worker/test_decoding.c DEPS media base PKGS libavcodec libavutil
+  LIBS -Wl,--wrap=avcodec_send_packet,--wrap=halve)
 weir_test(media_ladder SOURCES worker/test_ladder.c media_golden.c LIBS -Wl,--wrap=overload_frame DEPS media base)
 weir_test(media_offer SOURCES test_offer.c DEPS media base)
 weir_test(media_extras SOURCES worker/test_extras.c LIBS -Wl,--wrap=sound_config DEPS media base)
