@@ -225,6 +225,8 @@ void wire_put_grant(struct bytes *out, const struct wire_grant *m)
     bytes_put_le32(out, m->refused);
     bytes_put_le32(out, m->frugal);
     bytes_put_le32(out, m->linger_ms);
+    bytes_put_le32(out, m->held);
+    bytes_put_u8(out, m->is_busy);
     wire_seal(out, at);
 }
 
@@ -501,6 +503,8 @@ int wire_get_grant(const struct wire_frame *f, struct wire_grant *ret)
     ret->refused = cursor_le32(&c);
     ret->frugal = cursor_le32(&c);
     ret->linger_ms = cursor_le32(&c);
+    ret->held = cursor_le32(&c);
+    ret->is_busy = cursor_u8(&c) != 0;
     return get_result(&c);
 }
 

@@ -57,6 +57,7 @@
  *                 8 4 may be missing: bits of what viewers have just requested
  *   GRANT         0 4 bits of the renditions that get only key frames
  *                 4 4 those that use the cheap preset    8 4 for how long a request counts, ms
+ *                 12 4 those that don't pause    16 1 renditions resume without past segments
  *   LOAD          0 4 bits of the renditions that had all frames    4 4 in so many ticks of video
  *                 8 4 CPU time of the process, us    12 4 elapsed time, us    16 1 it falls behind
  *   DATE          0 8 time from which it applies, ticks    8 8 wall clock at time 0, in ms
@@ -181,7 +182,8 @@ struct wire_watch {
 };
 
 struct wire_grant {
-    uint32_t refused, frugal, linger_ms;
+    uint32_t refused, frugal, linger_ms, held;
+    bool is_busy;
 };
 
 struct wire_load {

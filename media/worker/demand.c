@@ -8,7 +8,7 @@ static bool update(struct demand *d, uint32_t requested, int64_t elapsed_ticks)
     d->bits.needed = ~d->on_demand;
     for (unsigned id = 1; id < WIRE_RENDITIONS; id++) {
         d->left_ticks[id] = MAX(d->left_ticks[id] - elapsed_ticks, 0);
-        if (((requested | d->bits.watched) >> id & 1) != 0) {
+        if (((requested | d->bits.watched | d->held) >> id & 1) != 0) {
             d->left_ticks[id] = d->linger_ticks;
         }
         if (d->left_ticks[id] > 0) {
@@ -30,6 +30,8 @@ void demand_grant(struct demand *d, const struct wire_grant *grant)
     d->bits.has_budget = true;
     d->bits.refused = grant->refused;
     d->bits.frugal = grant->frugal;
+    d->bits.is_busy = grant->is_busy;
+    d->held = grant->held;
     d->linger_ticks = (int64_t)grant->linger_ms * (CMAF_VIDEO_HZ / 1000);
     for (unsigned id = 1; id < WIRE_RENDITIONS; id++) {
         d->left_ticks[id] = MIN(d->left_ticks[id], d->linger_ticks);

@@ -16,12 +16,14 @@ struct demand_bits {
     uint32_t watched; /* in instant mode, which needs no past */
     bool has_budget;  /* the node has sent a GRANT, with these: */
     uint32_t refused, frugal;
+    bool is_busy;
 };
 
 struct demand {
     struct demand_bits bits;
     uint32_t on_demand;
-    int64_t dts; /* of the last picture; -1: none */
+    uint32_t held; /* by the GRANT, which counts as a lasting request */
+    int64_t dts;   /* of the last picture; -1: none */
     int64_t linger_ticks;
     int64_t left_ticks[WIRE_RENDITIONS];
 };

@@ -63,14 +63,17 @@ static void end_on_error(struct ladder *l, int rc, const struct error *err)
 
 static int resume(struct ladder *l, struct step *s)
 {
-    bool with_past = (l->demand.watched & s->bit) == 0;
+    const bool is_refused = (l->demand.refused & s->bit) != 0;
+    /* The keyframes of a refused one cost little. */
+    const bool affords_past = !l->demand.is_busy || is_refused;
+    const bool with_past = affords_past && (l->demand.watched & s->bit) == 0;
     const struct item *first =
         catch_up_first(&l->spool, &s->rung, with_past, l->rates.frame_rate_milli);
     if (first == NULL) {
         return 0;
     }
     sink_resume(s->rung.sink);
-    s->rung.is_refused = (l->demand.refused & s->bit) != 0;
+    s->rung.is_refused = is_refused;
     bool is_thin = !pipeline_has_room(&l->live, &s->rung);
     int rc = catch_up_start(&l->spool, first, &s->rung, is_thin, &s->catch_up);
     l->n_catching_up += rc == 0;

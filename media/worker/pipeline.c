@@ -252,5 +252,9 @@ void pipeline_merge(struct pipeline *p, struct pipeline *other)
         other->decoder = NULL;
         decoder_set_data(p->decoder, p);
     }
-    pipeline_add(p, other->steps[0].rung, other->overload.active == 0);
+    struct rung *r = other->steps[0].rung;
+    const bool is_thin = other->overload.active == 0;
+    /* Catching up needs more than the budget has granted, so failing at it is no overload. */
+    r->is_refused = r->is_refused || (is_thin && p->overload.has_budget);
+    pipeline_add(p, r, is_thin);
 }

@@ -42,7 +42,8 @@ void pipeline_remove(struct pipeline *p, const struct rung *r);
 /* `overload` does not count a refused rung, so it is thin. Admit one only before a key frame. */
 void pipeline_set_refused(struct pipeline *p, struct rung *r, bool is_refused);
 /* Takes the only rung of another pipeline, which has handled the same last item. Keeps the more
- * exact decoder, so that the rung gets nothing that was decoded for smaller ones. */
+ * exact decoder, so that the rung gets nothing that was decoded for smaller ones. With a budget, a
+ * rung that has become thin there counts as refused, so that the owner can admit it again. */
 void pipeline_merge(struct pipeline *p, struct pipeline *other);
 /* False when that rung would be thin here. */
 bool pipeline_has_room(const struct pipeline *p, const struct rung *r);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/fault.h"
+#include "config/budget.h"
 #include "media/package/rendition.h"
 #include "nodes/edge/edge.h"
 #include "nodes/edge/hls/hint.h"
@@ -429,10 +430,15 @@ static void answer_or_wait(struct edge_channel *ch, struct http_exchange *ex,
 /* True when the rendition has ended. In a new session it returns soon, or never.
  *
  * Whether a machine can encode a paused one shows only after it was listed and requested. A player
- * may give up at a 404 for its first playlist, so it gets what there is. */
+ * may give up at a 404 for its first playlist, so it gets what there is. A blocking reload is no
+ * first request, and a budget's refusal lasts, so that player is sent away at once. */
 static bool has_ended(const struct edge_channel *ch, const struct lifecycle_channel *c,
-                      const struct lifecycle_rendition *r)
+                      const struct lifecycle_rendition *r, bool is_blocking_reload)
 {
+    const bool has_budget = ch->edge->node->config->media_encode_policy != CONFIG_BUDGET_NO;
+    if (has_budget && is_blocking_reload && edge_rendition_replaced(c, r)) {
+        return true;
+    }
     /* After a lost journal, each one ends where its recording did, until it has begun again. */
     const bool follows_loss = c->floor_msn != 0 && lifecycle_highest_msn(c) <= c->floor_msn + 1;
     if (follows_loss || edge_demand_is_resuming(&ch->demand, c, r)) {
@@ -482,7 +488,7 @@ void edge_live_playlist(struct edge *e, struct http_exchange *ex, const struct e
     /* After skipped numbers it has viewers, whose players may give up at a 404. */
     if (!r->has_paused && c->floor_msn == 0 && !edge_rendition_ready(r)) {
         edge_error(ex, 404, "%s is starting: no complete segment yet\n", path->channel);
-    } else if (has_ended(ch, c, r)) {
+    } else if (has_ended(ch, c, r, want.has_msn)) {
         refuse_ended(ex, r);
     } else {
         answer_or_wait(ch, ex, c, r, &want, path);
@@ -568,7 +574,7 @@ static void channel_release_stale(struct edge_channel *ch, const struct lifecycl
                                   const struct lifecycle_rendition *r)
 {
     struct list *waiters = &ch->waiters[slot_of(ch, r->id)];
-    while (!list_empty(waiters) && has_ended(ch, c, r)) {
+    while (!list_empty(waiters) && has_ended(ch, c, r, false)) {
         struct edge_waiter *w = list_entry(waiters->next, struct edge_waiter, link);
         struct http_exchange *ex = w->ex;
         waiter_free(w);

@@ -204,11 +204,13 @@ static bool is_offered(const struct lifecycle_channel *c, const struct lifecycle
 }
 
 /* A bit for each of c->renditions that is paused, and kept from an audience of this size. One that
- * runs costs nothing more, so it stays listed when the audience shrinks. */
+ * runs costs nothing more, so it stays listed when the audience shrinks. So does the best one, which
+ * may stand in for the source. */
 static uint32_t withheld_bits(const struct edge *e, const struct lifecycle_channel *c)
 {
     struct rendition ladder[LIFECYCLE_RENDITIONS_MAX] = {0};
-    uint32_t paused = 0;
+    uint32_t paused = 0, best = 0;
+    uint64_t most_pixels = 0;
     if (e->node->config->media_encode_policy == CONFIG_BUDGET_NO) {
         return 0;
     }
@@ -217,9 +219,15 @@ static uint32_t withheld_bits(const struct edge *e, const struct lifecycle_chann
         if (!edge_rendition_stale(c, r)) {
             ladder[i] = rendition_of(r->name);
         }
+        if (pixels(r) > most_pixels && is_offered(c, r)) {
+            most_pixels = pixels(r);
+            best = 1U << i;
+        }
         paused |= (uint32_t)r->is_paused << i;
     }
-    return paused & ~offer_paused_bits(ladder, c->n_renditions, viewers_expected(e->node, c));
+    const uint32_t offered =
+        offer_paused_bits(ladder, c->n_renditions, viewers_expected(e->node, c));
+    return paused & ~offered & ~best;
 }
 
 bool edge_live_is_split(const struct lifecycle_channel *c)

@@ -10,6 +10,11 @@
 #define DECIDE_US 1000000
 /* A late worker that got this much of a core may only be too slow for its own stream. */
 #define BUSY_PERCENT 85
+/* Unless this much of the budget is granted. */
+#define FULL_PERCENT 80
+/* A stream that resumes a quality in the past takes a core for some seconds. */
+#define RESUMING_MILLICORES 1000
+#define RESUMING_PERCENT    67 /* of the budget, which the others may use meanwhile */
 
 enum refusal { REFUSAL_CPU, REFUSAL_LIMIT, REFUSALS };
 static const char *const refusal_names[REFUSALS] = {"cpu", "limit"};
@@ -63,32 +68,50 @@ static void log_changes(const struct budget_member *m, const struct allocation_s
 static void send_grant(struct budget_member *m, const struct wire_grant *grant)
 {
     if (grant->refused != m->grant.refused || grant->frugal != m->grant.frugal ||
-        grant->linger_ms != m->grant.linger_ms) {
+        grant->linger_ms != m->grant.linger_ms || grant->held != m->grant.held ||
+        grant->is_busy != m->grant.is_busy) {
         m->grant = *grant;
         m->send(m->data, grant);
     }
 }
 
-static void apply(struct budget_member *m, const struct allocation_stream *s, enum refusal why)
+/* True if the viewers of others would suffer while that stream encodes past segments. */
+static bool is_busy_for(const struct budget_member *m, uint64_t now_ms)
+{
+    const struct budget *b = m->budget;
+    const uint64_t others = b->n_resuming - claim_is_resuming(&m->claim, now_ms);
+    const uint64_t used = b->granted_millicores + (others * RESUMING_MILLICORES);
+    return used * 100 > (uint64_t)b->capacity.millicores * RESUMING_PERCENT;
+}
+
+/* A refused quality does not pause while it is claimed, because master playlists would list it
+ * again. Afterwards it stays refused until it has paused. */
+static void apply(struct budget_member *m, const struct allocation_stream *s, enum refusal why,
+                  uint64_t now_ms)
 {
     const uint32_t refused = claimed_bits(s) & ~s->granted;
     log_changes(m, s, refused, why);
     m->running = s->granted;
     m->refused = refused;
-    /* One that has lost its viewers stays refused until it has paused. */
-    const struct wire_grant grant = {.refused = (m->grant.refused | refused) & ~s->granted,
-                                     .frugal =
-                                         s->viewers < OFFER_SMALL_AUDIENCE ? m->claim.on_demand : 0,
-                                     .linger_ms = claim_linger_ms(&m->claim)};
+    claim_see_refused(&m->claim, refused, now_ms);
+    const struct wire_grant grant = {
+        .refused = (m->grant.refused | refused) & ~s->granted,
+        .frugal = s->viewers < OFFER_SMALL_AUDIENCE ? m->claim.on_demand : 0,
+        .linger_ms = claim_linger_ms(&m->claim),
+        .held = refused,
+        .is_busy = is_busy_for(m, now_ms),
+    };
     send_grant(m, &grant);
 }
 
 static unsigned collect_claims(struct budget *b, uint64_t now_ms)
 {
     unsigned n = 0;
+    b->n_resuming = 0;
     LIST_FOREACH(it, &b->members)
     {
         struct budget_member *m = list_entry(it, struct budget_member, link);
+        b->n_resuming += claim_is_resuming(&m->claim, now_ms);
         if (claim_is_known(&m->claim, now_ms)) {
             struct allocation_stream *s = &b->streams[n++];
             claim_describe(&m->claim, &b->scale, now_ms, s);
@@ -114,7 +137,7 @@ static void decide(struct budget *b)
     {
         struct budget_member *m = list_entry(it, struct budget_member, link);
         if (claim_is_known(&m->claim, now_ms)) {
-            apply(m, s++, why);
+            apply(m, s++, why, now_ms);
             n_refused[why] += __builtin_popcount(m->refused);
         }
     }
@@ -208,8 +231,9 @@ void budget_see_watch(struct budget_member *m, const struct wire_watch *watch)
 static bool lacks_cpu(const struct budget *b, const struct wire_load *load)
 {
     const bool was_starved = (uint64_t)load->cpu_us * 100 < (uint64_t)load->wall_us * BUSY_PERCENT;
-    return load->is_behind &&
-           (was_starved || b->granted_millicores > b->capacity.max_millicores / 2);
+    const bool is_full =
+        (uint64_t)b->granted_millicores * 100 > (uint64_t)b->capacity.millicores * FULL_PERCENT;
+    return load->is_behind && (was_starved || is_full);
 }
 
 void budget_see_load(struct budget_member *m, const struct wire_load *load)

@@ -21,7 +21,8 @@ struct budget {
     uint32_t qualities_max;
     struct capacity capacity;
     struct claim_scale scale;
-    uint32_t granted_millicores;
+    uint32_t granted_millicores; /* this and the next one are of the last decision */
+    unsigned n_resuming;
 };
 
 /* Embedded in a stream, which sets the members up to `data`. The others start zeroed. */

@@ -59,16 +59,32 @@ static uint32_t watched_bits(const struct claim *c, uint64_t now_ms)
     return bits & c->encoded;
 }
 
-bool claim_see_watch(struct claim *c, const struct wire_watch *watch, uint64_t now_ms)
+static void extend(struct claim *c, uint32_t bits, uint64_t now_ms)
 {
-    const uint32_t before = watched_bits(c, now_ms);
     for (unsigned id = 1; id < WIRE_RENDITIONS; id++) {
-        if (((watch->requested | c->linked) >> id & 1) != 0) {
+        if ((bits >> id & 1) != 0) {
             c->watched_until_ms[id] = now_ms + claim_linger_ms(c);
         }
     }
+}
+
+bool claim_see_watch(struct claim *c, const struct wire_watch *watch, uint64_t now_ms)
+{
+    const uint32_t before = watched_bits(c, now_ms);
+    extend(c, watch->requested | c->linked, now_ms);
     c->linked = watch->wanted;
-    return (watched_bits(c, now_ms) & ~before) != 0;
+    if ((watched_bits(c, now_ms) & ~before) == 0) {
+        return false;
+    }
+    c->resuming_until_ms = now_ms + CLAIM_RESUMING_MS;
+    return true;
+}
+
+void claim_see_refused(struct claim *c, uint32_t refused, uint64_t now_ms)
+{
+    if ((watched_bits(c, now_ms) & ~refused) != 0) {
+        extend(c, refused & c->on_demand, now_ms);
+    }
 }
 
 static void advance_windows(struct claim *c, uint64_t now_ms)
@@ -112,6 +128,11 @@ void claim_see_load(struct claim *c, const struct wire_load *load, struct claim_
 }
 
 /* --- The claim --- */
+
+bool claim_is_resuming(const struct claim *c, uint64_t now_ms)
+{
+    return now_ms < c->resuming_until_ms;
+}
 
 bool claim_is_known(const struct claim *c, uint64_t now_ms)
 {

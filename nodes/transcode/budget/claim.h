@@ -9,6 +9,8 @@
 
 /* The audience is the highest count of this window and the one before. */
 #define CLAIM_WINDOW_MS 30000
+/* A quality that resumes needs more CPU time for this long. */
+#define CLAIM_RESUMING_MS 4000
 /* Homes report to a new worker within this time. */
 #define CLAIM_UNKNOWN_MS 5000
 
@@ -28,8 +30,9 @@ struct claim {
     uint32_t target_ms;
     uint64_t watched_until_ms[WIRE_RENDITIONS];
     uint64_t unknown_until_ms;
-    uint32_t viewers[2]; /* by window, the newest first */
-    uint64_t window_ms;  /* the start of that one */
+    uint64_t resuming_until_ms; /* a quality has just got its first viewer */
+    uint32_t viewers[2];        /* by window, the newest first */
+    uint64_t window_ms;         /* the start of that one */
     struct claim_scale scale;
 };
 
@@ -44,12 +47,15 @@ void claim_init(struct claim *c, const struct plan *plan, const struct claim_sta
 void claim_see_source(struct claim *c, const struct wire_rendition *source);
 /* True if a quality has got its first viewer. */
 bool claim_see_watch(struct claim *c, const struct wire_watch *watch, uint64_t now_ms);
+/* A refused quality sends its viewers to another one. It stays claimed while they are there. */
+void claim_see_refused(struct claim *c, uint32_t refused, uint64_t now_ms);
 void claim_see_viewers(struct claim *c, uint32_t viewers, uint64_t now_ms);
 /* Updates the scales of the stream and of its node. */
 void claim_see_load(struct claim *c, const struct wire_load *load, struct claim_scale *of_node);
 
 /* For how long a request counts. */
 uint32_t claim_linger_ms(const struct claim *c);
+bool claim_is_resuming(const struct claim *c, uint64_t now_ms);
 /* False for a new worker whose audience no home has reported yet. */
 bool claim_is_known(const struct claim *c, uint64_t now_ms);
 /* Sets the viewers, the uses and the costs. A stream that has not been measured gets `of_node`. */

@@ -102,7 +102,7 @@ command('init', async (run, t) => {
   await run('--no-start', { config: machine.options });
   assert.match((await machine.cli(['node', '--check'])).out, /: good, node n1 of 1$/m);
   assert.match(readFileSync(machine.config, 'utf8'), /^media.encode = on_demand$/m);
-  assert.match(readFileSync(machine.config, 'utf8'), /^media.encode_budget = auto$/m);
+  assert.match(readFileSync(machine.config, 'utf8'), /^#since 0.6: media.encode_budget = auto$/m);
   const privateMetrics = /^#since 0.5: http.metrics_from = 127.* fc00::\/7$/m;
   assert.match(readFileSync(machine.config, 'utf8'), privateMetrics);
   const historyAge = /^#since 0.6: accounts.watch_history_days = 180$/m;

@@ -27,10 +27,15 @@ static const unsigned *capacity; /* for each round */
 /* On demand: the bits that are needed in each round. NULL: rungs never pause. */
 static const uint32_t *needed;
 static const uint32_t *refused; /* the same, by the node's budget; NULL: it has none */
+static bool is_busy, can_catch_up = true;
 
 void __wrap_overload_frame(struct overload *o, const struct overload_frame *f);
 void __wrap_overload_frame(struct overload *o, const struct overload_frame *f)
 {
+    if (!can_catch_up) {
+        o->active = o->has_budget ? o->active : 0;
+        return;
+    }
     /* Changes fall between key frames. */
     unsigned wanted = capacity[(f->media_us - 1300000) / (ROUND_S * 1000000)];
     wanted = MIN(wanted, o->all);
@@ -127,7 +132,8 @@ static void run_round(unsigned i)
     if (needed != NULL) {
         ladder_demand(r.ladder, &(struct demand_bits){.needed = needed[i],
                                                       .has_budget = refused != NULL,
-                                                      .refused = refused != NULL ? refused[i] : 0});
+                                                      .refused = refused != NULL ? refused[i] : 0,
+                                                      .is_busy = is_busy});
     }
     if (needed != NULL && i == 3) {
         ladder_request_thumbnail(r.ladder);
@@ -189,6 +195,8 @@ static void run(const unsigned *rounds, unsigned n)
     close(r.outlet.fd);
     outlet_close(&r.outlet);
     needed = refused = NULL;
+    is_busy = false;
+    can_catch_up = true;
 }
 
 /* At the start of that segment: it has all pictures, or is thin; and it was declared so. */
@@ -293,6 +301,39 @@ static void rung_that_is_refused__resumes_thin(void **state)
     assert_moves(2, 6, true);
 }
 
+static void granted_rung_that_cannot_catch_up__moves_from_a_later_keyframe_on(void **state)
+{
+    (void)state;
+    needed = (const uint32_t[]){0, SMALL, SMALL, SMALL};
+    refused = (const uint32_t[]){0, 0, 0, 0};
+    can_catch_up = false;
+    run(NULL, 4);
+    assert_int_equal(r.made[2][0].pictures, 1);
+    assert_int_equal(segments_of(2) >> 8 & 3, 3);
+}
+
+static void rung_on_a_busy_node__resumes_with_the_open_segment(void **state)
+{
+    (void)state;
+    needed = (const uint32_t[]){0, 0, 0, SMALL, SMALL};
+    refused = (const uint32_t[]){0, 0, 0, 0, 0};
+    is_busy = true;
+    run((const unsigned[]){2, 2, 2, 2, 2}, 5);
+    assert_int_equal(r.made[2][0].part.msn, 7);
+}
+
+static void demand__lasts_while_a_grant_holds_it(void **state)
+{
+    struct demand d;
+    (void)state;
+    demand_init(&d, &(struct wire_start){.on_demand = BOTH, .paused = SMALL});
+    demand_grant(&d, &(struct wire_grant){.linger_ms = 14000, .held = FULL});
+    assert_false(demand_advance(&d, 0));
+    assert_false(demand_advance(&d, (int64_t)100 * CMAF_VIDEO_HZ));
+    demand_grant(&d, &(struct wire_grant){.linger_ms = 14000});
+    assert_true(demand_advance(&d, (int64_t)114 * CMAF_VIDEO_HZ));
+}
+
 static void demand__lasts_as_long_as_a_grant_says(void **state)
 {
     struct demand d;
@@ -327,6 +368,9 @@ int main(void)
         cmocka_unit_test(rung_that_resumes__moves_beside_a_larger_one_on_a_slow_machine),
         cmocka_unit_test(rungs_that_the_budget_refuses__are_thin_in_any_order_and_return),
         cmocka_unit_test(rung_that_is_refused__resumes_thin),
+        cmocka_unit_test(granted_rung_that_cannot_catch_up__moves_from_a_later_keyframe_on),
+        cmocka_unit_test(rung_on_a_busy_node__resumes_with_the_open_segment),
+        cmocka_unit_test(demand__lasts_while_a_grant_holds_it),
         cmocka_unit_test(demand__lasts_as_long_as_a_grant_says),
         cmocka_unit_test(demand__lasts_beyond_the_last_request_and_link),
         cmocka_unit_test(rungs__become_thin_from_the_top_and_return),

@@ -242,6 +242,46 @@ static void qualities_that_never_pause__yield_to_viewers_except_for_a_copy(void 
     assert_int_equal(watched->grant.refused, 0);
 }
 
+static void worker_that_is_too_slow_on_a_half_used_machine__costs_no_other_one(void **state)
+{
+    (void)state;
+    begin(2000, UINT32_MAX);
+    struct worker *slow = add(1000, LARGE);
+    add(1, SMALL);
+    run(4);
+    budget_see_load(&slow->member,
+                    &(struct wire_load){.cpu_us = 500000, .wall_us = 500000, .is_behind = true});
+    assert_int_equal(n_served(), 2);
+}
+
+static void refused_quality__is_held_while_its_viewers_take_a_smaller_one(void **state)
+{
+    (void)state;
+    begin(16000, 1);
+    struct worker *w = add(500, BOTH);
+    run(4);
+    w->requested = SMALL;
+    run(600);
+    assert_true(w->grant.refused == LARGE && w->grant.held == LARGE && w->changes == 1);
+    w->requested = 0;
+    run(60);
+    assert_int_equal(w->grant.held, 0);
+}
+
+static void streams_that_resume_together__get_no_past_on_a_small_node(void **state)
+{
+    (void)state;
+    begin(2000, UINT32_MAX);
+    struct worker *first = add(10, SMALL), *second = add(10, SMALL);
+    budget_see_viewers(&first->member, 10);
+    budget_see_watch(&first->member, &(struct wire_watch){.requested = SMALL});
+    assert_false(first->grant.is_busy);
+    run(2);
+    assert_true(second->grant.is_busy);
+    run(CLAIM_RESUMING_MS / 1000);
+    assert_false(first->grant.is_busy || second->grant.is_busy);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -257,6 +297,11 @@ int main(void)
                                   end),
         cmocka_unit_test_teardown(qualities_that_never_pause__yield_to_viewers_except_for_a_copy,
                                   end),
+        cmocka_unit_test_teardown(
+            worker_that_is_too_slow_on_a_half_used_machine__costs_no_other_one, end),
+        cmocka_unit_test_teardown(refused_quality__is_held_while_its_viewers_take_a_smaller_one,
+                                  end),
+        cmocka_unit_test_teardown(streams_that_resume_together__get_no_past_on_a_small_node, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
