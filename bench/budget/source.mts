@@ -1,7 +1,6 @@
 // The video that all streams send.
-import { execFileSync } from 'node:child_process';
 import { availableParallelism } from 'node:os';
-import { weir } from '../../tests/e2e/lib/cluster.mjs';
+import { ladderCoresOfMachine } from '../../bench/lib/run.mjs';
 
 export const LADDER = '720p 480p 360p 160p audio';
 const LADDERS_MIN = 3; // that the machine must carry, or small audiences would overload it
@@ -32,7 +31,5 @@ export const FORMATS: Record<string, Format> = {
 
 /** The plan's source, unless this machine is too slow for it. */
 export function formatOfMachine(): string {
-  const args = ['plan', '--json', '--measure', '--always', '--streams=1', '--viewers=0'];
-  const { encoding } = JSON.parse(String(execFileSync(weir, args))).busy_cores;
-  return LADDERS_MIN * encoding <= availableParallelism() ? '1080p60' : '720p30';
+  return LADDERS_MIN * ladderCoresOfMachine() <= availableParallelism() ? '1080p60' : '720p30';
 }

@@ -1,7 +1,7 @@
 // What the benchmarks of media share: programs that end with the run, and their CPU time and memory.
 import { execFileSync, spawn } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
-import { Cluster } from '../../tests/e2e/lib/cluster.mjs';
+import { Cluster, weir } from '../../tests/e2e/lib/cluster.mjs';
 
 export const stops = [];
 export const words = (text) => text.trim().split(/\s+/);
@@ -55,6 +55,12 @@ export function plannedSource(path, mbit, { width = 1920, height = 1080, fps = 6
     -sc_threshold 0 -b:v ${rate} -maxrate ${rate} -bufsize ${rate} -nal-hrd cbr -c:a aac`);
   execFileSync('ffmpeg', [...options, path]);
   return path;
+}
+
+/** What the plan expects for the whole ladder of that source on this machine. */
+export function ladderCoresOfMachine() {
+  const args = words('plan --json --measure --always --streams=1 --viewers=0');
+  return JSON.parse(String(execFileSync(weir, args))).busy_cores.encoding;
 }
 
 export function sendFilm(path, url, speed = 1) {

@@ -1,10 +1,11 @@
 // Two streams of 1080p60 with a ladder on demand. Every offered quality of the first one has
 // viewers, and the second one has none.
+import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { sleep, until } from '../../tests/e2e/lib/cluster.mjs';
 import { masterPlaylist, mediaPlaylist } from '../../tests/e2e/lib/hls.mjs';
 import { offers } from '../../tests/e2e/lib/media.mjs';
-import { plannedSource, range } from '../lib/run.mjs';
+import { ladderCoresOfMachine, plannedSource, range } from '../lib/run.mjs';
 import { startStreams, startWatching, whileServed } from './load.mjs';
 import { cpuOfNodes, evenChannels, LOG_NODES, totalCpu, withSite } from './site.mjs';
 
@@ -17,6 +18,7 @@ const MBIT = 3;
 const SOURCE_VIEWERS = 40;
 const LOWER_VIEWERS = 4; // of each quality
 const CALM_MS = 5000;
+const USABLE = 0.7; // the share of the cores that a worker can count on
 const RESTORE_MS_MAX = 180_000;
 
 /** Returns a function that tells whether the worker has stepped down to its cheap preset. It must
@@ -38,14 +40,19 @@ export function followPreset(node, channel, quality) {
   };
 }
 
-async function startLoad(cluster, qualities) {
+/** A machine that is too slow for the whole ladder gets its streams at half the pace. */
+function paceOfWholeLadder() {
+  return ladderCoresOfMachine() <= USABLE * availableParallelism() ? 1 : 1 / 2;
+}
+
+async function startLoad(cluster, qualities, pace) {
   const { nodes } = cluster;
   const channels = await evenChannels(cluster, STREAMS);
   for (const { name } of channels) {
     await cluster.admin('PUT', `/api/admin/channels/${name}/ladder`, { ladder: QUALITIES.join() });
   }
   const file = plannedSource(join(cluster.dir, 'film.mp4'), MBIT);
-  await startStreams(channels, file, (channel) => nodes[channels.indexOf(channel)]);
+  await startStreams(channels, file, (channel) => nodes[channels.indexOf(channel)], pace);
   const [channel] = channels;
   await offers(nodes[0], channel.name, ['source', ...new Set(qualities)]);
   const watch = (rendition, n) =>
@@ -72,12 +79,13 @@ function untilAllAreServed(viewers, isCheapened) {
 export function measureLadder(seconds, { hasBudget }) {
   const lines = `media.encode = on_demand\nmedia.encode_budget = ${hasBudget ? 'auto' : 'no'}`;
   const qualities = hasBudget ? SHARED_QUALITIES : QUALITIES;
+  const pace = hasBudget ? 1 : paceOfWholeLadder();
   return withSite({ fronts: 0, partitions: PARTITIONS, linesOf: () => lines }, async (cluster) => {
     const [node] = cluster.nodes;
-    const { channel, viewers } = await startLoad(cluster, qualities);
+    const { channel, viewers } = await startLoad(cluster, qualities, pace);
     const isCheapened = hasBudget ? () => false : followPreset(node, channel.name, '160p');
     await untilAllAreServed(viewers, isCheapened);
-    const { result } = await whileServed({ viewers }, () => cpuOfNodes(cluster, seconds));
+    const { result } = await whileServed({ viewers, pace }, () => cpuOfNodes(cluster, seconds / pace));
     const master = await masterPlaylist(node, `/hls/${channel.name}/master.m3u8`);
     if (master.length <= new Set(qualities).size || (await isCheapened())) {
       throw new Error('the machine is too slow for the ladder');
@@ -97,7 +105,8 @@ export function measureLadder(seconds, { hasBudget }) {
         pages: 0,
       },
       flags: hasBudget ? [] : ['--no-budget'],
-      cpu: { nodes: cpuOf('node'), workers: cpuOf('workers') },
+      // Only the workers' CPU time follows the pace.
+      cpu: { ...(pace === 1 && { nodes: cpuOf('node') }), workers: cpuOf('workers') / pace },
     };
   });
 }

@@ -17,10 +17,10 @@ export function randomNumbers(seed = 1) {
 }
 
 /** Resolves when every stream can be watched. */
-export async function startStreams(channels, film, nodeFor) {
+export async function startStreams(channels, film, nodeFor, pace = 1) {
   for (const channel of channels) {
     channel.entry = nodeFor(channel);
-    sendFilm(film, `${channel.entry.rtmp}/${channel.key}`);
+    sendFilm(film, `${channel.entry.rtmp}/${channel.key}`, pace);
     await sleep(SEGMENT_MS / channels.length); // real streams do not finish their parts together
   }
   for (const { name, entry } of channels) {
@@ -102,7 +102,7 @@ export class Chatters {
 
 /** A cluster that drops work would look cheap. Resolves with the result of `measure`, and with the
  * bit rate that the viewers received. */
-export async function whileServed({ viewers = [], readers = [], chatters }, measure) {
+export async function whileServed({ viewers = [], readers = [], chatters, pace = 1 }, measure) {
   const count = () => ({
     at: performance.now(),
     parts: sum(viewers, (viewer) => viewer.played.length),
@@ -122,7 +122,7 @@ export async function whileServed({ viewers = [], readers = [], chatters }, meas
   };
   expectNoFailures([...viewers, ...readers]);
   if (chatters?.error) throw new Error(`a message was refused: ${chatters.error.message}`);
-  expect('parts', viewers.length * (grown('at') / 500 - 1));
+  expect('parts', viewers.length * ((pace * grown('at')) / 500 - 1));
   expect('acknowledged', grown('sent'));
   if (readers.length > 0 && chatters) {
     const rooms = new Set(chatters.chats.map((chat) => chat.room)).size;
