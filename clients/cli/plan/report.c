@@ -44,8 +44,9 @@ static struct configuration configuration_of(const struct plan_report *r)
         (void)snprintf(c.lines[c.n++], LINE_MAX_BYTES, "media.encode = %s",
                        r->site.encodes_always ? "always" : "on_demand");
     }
-    if (p->demand.ladders > 0 && !r->site.has_no_budget) {
-        (void)snprintf(c.lines[c.n++], LINE_MAX_BYTES, "media.encode_budget = auto");
+    if (p->demand.ladders > 0) {
+        (void)snprintf(c.lines[c.n++], LINE_MAX_BYTES, "media.encode_budget = %s",
+                       r->site.has_no_budget ? "no" : "auto");
     }
     if (layout->relays > 0 && p->groups[0].kind == PLAN_ALL) {
         add_line(&c, "relay.processes = ", layout->processes, "");

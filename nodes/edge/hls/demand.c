@@ -3,6 +3,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "config/budget.h"
+#include "media/package/rendition.h"
 #include "nodes/edge/edge.h"
 #include "nodes/edge/listings/kept.h"
 #include "nodes/runtime/calls/calls.h"
@@ -42,13 +44,28 @@ static void report(uint64_t *reported_ns, const struct node *node,
     (void)call_node(node, worker, &request.base, NULL, NULL, NULL);
 }
 
-/* One that has never paused may be on demand too, since the encoder's last connection. */
+static bool encodes_without_pause(const struct lifecycle_channel *c)
+{
+    for (unsigned i = 0; i < c->n_renditions; i++) {
+        const struct lifecycle_rendition *r = c->renditions[i];
+        if (!r->has_paused && rendition_of(r->name).kind == RENDITION_ENCODED) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* One that has never paused may be on demand too, since the encoder's last connection. A budget
+ * ranks those that never pause by the whole audience, because nobody requests a refused one. */
 void edge_demand_rendition(struct edge_demand *d, const struct node *node,
                            const struct lifecycle_channel *c, const struct lifecycle_rendition *r)
 {
     if (r->id != 0 && r->id < WIRE_RENDITIONS) {
         report(&d->reported_ns[r->id], node, c, 1U << r->id,
                r->is_paused ? REPEAT_PAUSED_NS : REPEAT_NS);
+    } else if (r->id == 0 && node->config->media_encode_policy != CONFIG_BUDGET_NO &&
+               encodes_without_pause(c)) {
+        edge_demand_audience(&d->reported_ns[0], node, c);
     }
 }
 

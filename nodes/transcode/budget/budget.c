@@ -8,9 +8,7 @@
 #include "media/budget/offer.h"
 
 #define DECIDE_US 1000000
-/* A late worker that got this much of a core may only be too slow for its own stream. */
-#define BUSY_PERCENT 85
-/* Unless this much of the budget is granted. */
+/* With this much of the budget granted, any late worker counts as a lack of CPU time. */
 #define FULL_PERCENT 80
 /* A stream that resumes a quality in the past takes a core for some seconds. */
 #define RESUMING_MILLICORES 1000
@@ -228,12 +226,12 @@ void budget_see_watch(struct budget_member *m, const struct wire_watch *watch)
 }
 
 /* True if less work for the others would help that worker. */
-static bool lacks_cpu(const struct budget *b, const struct wire_load *load)
+static bool lacks_cpu(const struct budget_member *m, const struct wire_load *load)
 {
-    const bool was_starved = (uint64_t)load->cpu_us * 100 < (uint64_t)load->wall_us * BUSY_PERCENT;
+    const struct budget *b = m->budget;
     const bool is_full =
         (uint64_t)b->granted_millicores * 100 > (uint64_t)b->capacity.millicores * FULL_PERCENT;
-    return load->is_behind && (was_starved || is_full);
+    return load->is_behind && (is_full || claim_was_starved(&m->claim, load));
 }
 
 void budget_see_load(struct budget_member *m, const struct wire_load *load)
@@ -242,8 +240,8 @@ void budget_see_load(struct budget_member *m, const struct wire_load *load)
     if (b == NULL) {
         return;
     }
-    claim_see_load(&m->claim, load, &b->scale);
-    if (b->granted_millicores > 0 && lacks_cpu(b, load)) {
+    claim_see_load(&m->claim, load, now_ms_of(b), &b->scale);
+    if (b->granted_millicores > 0 && lacks_cpu(m, load)) {
         capacity_lower(&b->capacity, b->granted_millicores, now_ms_of(b));
         decide(b);
     }

@@ -15,6 +15,9 @@
 #define FACTOR_MIN      0.05
 #define FACTOR_MAX      8.0
 #define DECODING_MAX    64000
+/* A late worker that gets this much of a core, and of its usual CPU time, may only be too slow for
+ * its own stream. */
+#define BUSY_PERCENT 85
 
 void claim_init(struct claim *c, const struct plan *plan, const struct claim_start *start,
                 uint64_t now_ms)
@@ -111,7 +114,24 @@ static void add_sample(struct claim_scale *s, double factor)
     s->factor += (factor - s->factor) / n;
 }
 
-void claim_see_load(struct claim *c, const struct wire_load *load, struct claim_scale *of_node)
+static bool is_measured(const struct claim *c, uint64_t now_ms)
+{
+    return c->scale.n_samples > 0 && now_ms < c->measured_ms + CLAIM_MEASURED_MS;
+}
+
+static uint64_t rate_of(const struct wire_load *load)
+{
+    return (uint64_t)load->cpu_us * 1000 / MAX(load->wall_us, 1);
+}
+
+bool claim_was_starved(const struct claim *c, const struct wire_load *load)
+{
+    const uint64_t usual = load->moving == c->usual.moving ? rate_of(&c->usual) : 0;
+    return load->wall_us > 0 && rate_of(load) * 100 < MAX(usual, 1000) * BUSY_PERCENT;
+}
+
+void claim_see_load(struct claim *c, const struct wire_load *load, uint64_t now_ms,
+                    struct claim_scale *of_node)
 {
     const uint32_t moving = load->moving & c->encoded;
     if (moving == 0 || load->ticks < MEASURED_TICKS) {
@@ -123,6 +143,11 @@ void claim_see_load(struct claim *c, const struct wire_load *load, struct claim_
     }
     const double millicores = (double)load->cpu_us * CMAF_VIDEO_HZ / load->ticks / 1000;
     const double factor = MIN(MAX(millicores / estimated, FACTOR_MIN), FACTOR_MAX);
+    c->usual = load->is_behind ? c->usual : *load;
+    if (!is_measured(c, now_ms)) {
+        c->scale = (struct claim_scale){0};
+    }
+    c->measured_ms = now_ms;
     add_sample(&c->scale, factor);
     add_sample(of_node, factor);
 }
@@ -166,9 +191,9 @@ static struct extremes extremes_of(const struct claim *c, uint32_t bits)
     return e;
 }
 
-static double factor_of(const struct claim *c, const struct claim_scale *of_node)
+static double factor_of(const struct claim *c, const struct claim_scale *of_node, uint64_t now_ms)
 {
-    if (c->scale.n_samples > 0) {
+    if (is_measured(c, now_ms)) {
         return c->scale.factor;
     }
     return of_node->n_samples > 0 ? of_node->factor : 1;
@@ -177,14 +202,16 @@ static double factor_of(const struct claim *c, const struct claim_scale *of_node
 void claim_describe(struct claim *c, const struct claim_scale *of_node, uint64_t now_ms,
                     struct allocation_stream *ret_stream)
 {
-    const double factor = factor_of(c, of_node);
+    const double factor = factor_of(c, of_node, now_ms);
     const uint32_t watched = watched_bits(c, now_ms), fixed = c->encoded & ~c->on_demand;
-    const unsigned smallest = extremes_of(c, watched).smallest;
     const unsigned copy = c->has_copy ? extremes_of(c, fixed).largest : 0;
     advance_windows(c, now_ms);
-    *ret_stream = (struct allocation_stream){.viewers = MAX(c->viewers[0], c->viewers[1]),
-                                             .decoding_millicores =
-                                                 (uint32_t)(c->decoding_millicores * factor)};
+    const uint32_t viewers = MAX(c->viewers[0], c->viewers[1]);
+    /* A refused quality is unlisted, so one that never pauses can't wait for a request. */
+    const uint32_t wanted = watched | (viewers > 0 ? fixed : 0);
+    const unsigned smallest = extremes_of(c, watched != 0 ? watched : wanted).smallest;
+    *ret_stream = (struct allocation_stream){
+        .viewers = viewers, .decoding_millicores = (uint32_t)(c->decoding_millicores * factor)};
     for (unsigned id = 1; id < WIRE_RENDITIONS; id++) {
         struct allocation_quality *q = &ret_stream->qualities[id];
         q->millicores = (uint32_t)(rendition_cost(&c->what[id]) * factor);
@@ -192,7 +219,7 @@ void claim_describe(struct claim *c, const struct claim_scale *of_node, uint64_t
             q->use = USE_COPY;
         } else if (id == smallest) {
             q->use = USE_SMALLEST;
-        } else if ((watched >> id & 1) != 0) {
+        } else if ((wanted >> id & 1) != 0) {
             q->use = USE_BETTER;
         } else if ((fixed >> id & 1) != 0) {
             q->use = USE_RECORDED;

@@ -9,6 +9,8 @@
 
 /* The audience is the highest count of this window and the one before. */
 #define CLAIM_WINDOW_MS 30000
+/* A stream's own costs count for this long. A refused one can't show that they have fallen. */
+#define CLAIM_MEASURED_MS 300000
 /* A quality that resumes needs more CPU time for this long. */
 #define CLAIM_RESUMING_MS 4000
 /* Homes report to a new worker within this time. */
@@ -34,6 +36,8 @@ struct claim {
     uint32_t viewers[2];        /* by window, the newest first */
     uint64_t window_ms;         /* the start of that one */
     struct claim_scale scale;
+    uint64_t measured_ms;   /* its last sample */
+    struct wire_load usual; /* the last sample in which the worker kept up */
 };
 
 /* From a worker's START. */
@@ -51,7 +55,10 @@ bool claim_see_watch(struct claim *c, const struct wire_watch *watch, uint64_t n
 void claim_see_refused(struct claim *c, uint32_t refused, uint64_t now_ms);
 void claim_see_viewers(struct claim *c, uint32_t viewers, uint64_t now_ms);
 /* Updates the scales of the stream and of its node. */
-void claim_see_load(struct claim *c, const struct wire_load *load, struct claim_scale *of_node);
+void claim_see_load(struct claim *c, const struct wire_load *load, uint64_t now_ms,
+                    struct claim_scale *of_node);
+/* For the load of a late worker: true if it has waited for a core. */
+bool claim_was_starved(const struct claim *c, const struct wire_load *load);
 
 /* For how long a request counts. */
 uint32_t claim_linger_ms(const struct claim *c);

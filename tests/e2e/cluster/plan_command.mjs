@@ -37,7 +37,7 @@ export async function checkPlan(run, cluster) {
   assert.ok(whole.busy_cores.encoding > busy.encoding);
   const budgetLines = (lines) => lines.filter((line) => line.includes('encode_budget'));
   assert.deepEqual(budgetLines(configuration), ['media.encode_budget = auto']);
-  assert.deepEqual(budgetLines(whole.configuration), []);
+  assert.deepEqual(budgetLines(whole.configuration), ['media.encode_budget = no']);
   assert.match(await plan(...small, '--top', '900'), /^Top stream: 900 viewers$/m);
   assert.match(await plan(...small, '--nodes=4', '--relays=2'), /^log, front +4 .*\nrelay +2 /m);
   assert.deepEqual(large.pictures, { count: 400_000, bytes: 200_000 * (10_600 + 15_000) });

@@ -282,6 +282,50 @@ static void streams_that_resume_together__get_no_past_on_a_small_node(void **sta
     assert_false(first->grant.is_busy || second->grant.is_busy);
 }
 
+static void qualities_that_never_pause__return_for_viewers_of_the_source(void **state)
+{
+    (void)state;
+    begin(16000, 1);
+    add(1, SMALL);
+    struct worker *always = add_with(&(struct claim_start){0}, RENDITION_COMMON);
+    run(10);
+    assert_int_equal(always->grant.refused, BOTH);
+    budget_see_viewers(&always->member, 1000);
+    run(2);
+    assert_int_equal(always->grant.refused, LARGE);
+}
+
+static void worker_of_several_threads_that_gets_less_than_usual__costs_a_small_one(void **state)
+{
+    (void)state;
+    begin(16000, UINT32_MAX);
+    t.cost_percent = 400;
+    struct worker *large = add(1000, BOTH);
+    const struct worker *small = add(1, SMALL);
+    run(4);
+    const struct wire_load late = {
+        .moving = BOTH, .cpu_us = 750000, .wall_us = 500000, .is_behind = true};
+    budget_see_load(&large->member, &late);
+    assert_true(moving_of(large) == BOTH && moving_of(small) == 0);
+}
+
+static void stream_that_was_refused_for_a_hard_scene__gets_another_chance(void **state)
+{
+    (void)state;
+    begin(1200, UINT32_MAX);
+    add(100, SMALL);
+    struct worker *hard = add(1, SMALL);
+    run(4);
+    const struct wire_load scene = {
+        .moving = SMALL, .ticks = 2 * CMAF_VIDEO_HZ, .cpu_us = 4000000, .wall_us = 2000000};
+    budget_see_load(&hard->member, &scene);
+    virtual_env_run(&t.env, 1000000);
+    run(CLAIM_MEASURED_MS / 1000 - 10);
+    assert_int_equal(moving_of(hard), 0);
+    run(20);
+    assert_int_equal(moving_of(hard), SMALL);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -302,6 +346,12 @@ int main(void)
         cmocka_unit_test_teardown(refused_quality__is_held_while_its_viewers_take_a_smaller_one,
                                   end),
         cmocka_unit_test_teardown(streams_that_resume_together__get_no_past_on_a_small_node, end),
+        cmocka_unit_test_teardown(qualities_that_never_pause__return_for_viewers_of_the_source,
+                                  end),
+        cmocka_unit_test_teardown(
+            worker_of_several_threads_that_gets_less_than_usual__costs_a_small_one, end),
+        cmocka_unit_test_teardown(stream_that_was_refused_for_a_hard_scene__gets_another_chance,
+                                  end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
