@@ -117,8 +117,11 @@ static int add_stream(struct api_request *req, const struct chosen_channel *ch,
         }
         return insert_in_order(list, news_json(req, ch->name, unlisted_fields(req->views, ch)));
     }
-    const struct live_channel *live =
-        live_set_find(directory_live_set(req->node->live_channels), ch->name);
+    const struct node_directory *directory = req->node->live_channels;
+    const struct live_channel *live = live_set_find(directory_live_set(directory), ch->name);
+    if (live == NULL && ch->is_followed && !req->is_incomplete) {
+        req->is_incomplete = directory_lacks_channels(directory);
+    }
     if (live == NULL || !ch->is_followed || !watch_site_lists_live(req->views, ch->name)) {
         return 0;
     }

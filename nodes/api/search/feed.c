@@ -61,6 +61,7 @@ struct search_feed {
     bool is_in_memory, is_save_planned;
     unsigned failures; /* in a row */
     unsigned left;     /* of this slice */
+    uint64_t whole_at; /* the worker has all partitions once it has taken so many changes */
 
     /* The walk over all channels */
     bool is_walking;
@@ -237,7 +238,12 @@ static int events_read(struct search_feed *f)
 
 static int entries_read(struct search_feed *f)
 {
-    return directory_read(f->sender.directory, search_send_change, &f->sender);
+    const bool was_whole = directory_follows_all_videos(f->sender.directory);
+    const int rc = directory_read(f->sender.directory, search_send_change, &f->sender);
+    if (!was_whole) {
+        f->whole_at = search_worker_given(f->sender.worker);
+    }
+    return rc;
 }
 
 /* Call it only while no event waits. */
@@ -588,6 +594,14 @@ int search_feed_new(const struct node *node, struct search_feed **ret_feed, stru
 struct search_worker *search_feed_worker(const struct search_feed *f)
 {
     return f->sender.worker;
+}
+
+/* Searches overtake the changes that wait, such as those of a partition that has just returned. */
+bool search_feed_lacks_partition(const struct search_feed *f)
+{
+    struct search_worker *worker = f->sender.worker;
+    return !directory_follows_all_videos(f->sender.directory) ||
+           search_worker_given(worker) - search_worker_changes(worker) < f->whole_at;
 }
 
 /* Spares the next start a gap, unless much waits. */

@@ -11,6 +11,8 @@ struct search_feed;
 int search_feed_new(const struct node *node, struct search_feed **ret_feed, struct error *err);
 /* Valid until search_feed_free. */
 struct search_worker *search_feed_worker(const struct search_feed *feed);
+/* True: a search that begins now may lack the videos of a partition. */
+bool search_feed_lacks_partition(const struct search_feed *feed);
 /* `cb` is that of search_worker_free. */
 void search_feed_free(struct search_feed *feed, void (*cb)(void *data), void *data);
 

@@ -262,14 +262,25 @@ static bool take_rows(struct api_request *req, struct page *page,
     return true;
 }
 
+/* The index still has a missing partition's words, which may be those of deleted videos. */
+static void check_partitions(struct api_request *req, struct page *page)
+{
+    if (search_lacks_partition(req->api)) {
+        req->is_incomplete = true;
+        page->query.suggests = false;
+    }
+}
+
 static bool fill_page(struct api_request *req, struct page *page)
 {
     do {
         struct search_rights rights;
+        check_partitions(req, page);
         if (!search_ask(req, &page->query, &page->job) ||
             !search_ask_rights(req, &page->query, page->job.answer, &rights)) {
             return false;
         }
+        check_partitions(req, page); /* one may have gone during the waits */
         if (!take_rows(req, page, &rights)) {
             break;
         }

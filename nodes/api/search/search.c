@@ -104,6 +104,11 @@ bool search_hand_over(struct api_request *req)
     return true;
 }
 
+bool search_lacks_partition(const struct api *api)
+{
+    return !is_ready(api) || search_feed_lacks_partition(api->search->feed);
+}
+
 bool search_ask(struct api_request *req, struct search_query *query, struct search_job *job)
 {
     if (!api_wait(req)) {

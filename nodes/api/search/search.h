@@ -11,6 +11,8 @@ extern const struct endpoint api_search[]; /* pages.c */
 
 /* True: another node answers the request. */
 bool search_hand_over(struct api_request *req);
+/* True: the index may lack the videos of a partition now, or have outdated ones. */
+bool search_lacks_partition(const struct api *api);
 /* Waits for the index, and sets job->answer, which the request owns. False: the request is
  * answered. */
 bool search_ask(struct api_request *req, struct search_query *query, struct search_job *job);

@@ -28,6 +28,7 @@ struct search_worker {
     struct error why_not_stored;
     struct env_post opened, failed, closed;
     /* The loop's: */
+    uint64_t n_given;
     void (*on_closed)(void *data); /* not NULL: it is being freed */
     void *closed_data;
 };
@@ -312,8 +313,14 @@ unsigned search_worker_changes(struct search_worker *w)
     return n;
 }
 
+uint64_t search_worker_given(const struct search_worker *w)
+{
+    return w->n_given;
+}
+
 void search_worker_change(struct search_worker *w, struct search_change *change)
 {
+    w->n_given++;
     (void)pthread_mutex_lock(&w->lock);
     list_push_back(&w->changes, &change->link);
     w->n_changes++;

@@ -83,6 +83,8 @@ int search_worker_new(const struct search_file *file, struct search_worker_event
 bool search_worker_ready(struct search_worker *worker);
 /* Changes that wait. The caller limits them. */
 unsigned search_worker_changes(struct search_worker *worker);
+/* All changes that it has been given. It takes them in that order. */
+uint64_t search_worker_given(const struct search_worker *worker);
 /* Owns `change`, from malloc. */
 void search_worker_change(struct search_worker *worker, struct search_change *change);
 /* WEIR_EUNAVAILABLE: the index is not complete; WEIR_EBUSY. Then cb does not run. */

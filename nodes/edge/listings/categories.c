@@ -91,7 +91,11 @@ void edge_api_categories(const struct endpoint_call *call)
     (void)snprintf(state, sizeof(state), "%" PRIu64, version);
     struct http_body *body = rc == 0 ? edge_kept_find(&e->kept, "categories", state) : NULL;
     if (rc == 0 && body == NULL) {
-        body = edge_json_body(categories_json(edge_streams_categories(e->streams)));
+        json_t *json = categories_json(edge_streams_categories(e->streams));
+        if (edge_streams_are_incomplete(e->streams)) {
+            json = json_with_field(json, "incomplete", json_true());
+        }
+        body = edge_json_body(json);
         if (body != NULL) {
             edge_kept_add(&e->kept, "categories", state, body);
         }

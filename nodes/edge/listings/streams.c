@@ -32,11 +32,13 @@ struct edge_streams {
     struct node_directory *directory;
     struct bytes described; /* the JSON of one stream */
     struct directory_list list;
+    bool is_incomplete;
     struct http_body *whole; /* of /api/streams without parameters; NULL: not rendered yet */
     uint64_t version, until_ns;
 
     struct directory_list next; /* under way if it has a directory */
     uint64_t next_version;      /* of the directory, when the newest list began */
+    bool next_is_incomplete;    /* the same */
     uint64_t next_ns;           /* the time that it has cost */
     struct routine listing;     /* makes it, if there are many channels */
 };
@@ -141,6 +143,7 @@ static void take_next(struct edge_streams *s)
 {
     directory_list_close(&s->list);
     s->list = s->next;
+    s->is_incomplete = s->next_is_incomplete;
     s->next = (struct directory_list){0};
     http_body_unref(s->whole);
     s->whole = NULL;
@@ -176,7 +179,9 @@ static int refresh(struct edge_streams *s)
         return rc;
     }
     s->next_ns = env_now_ns(env) - began_ns;
-    if (s->next_version == directory_live_version(s->directory)) {
+    const bool is_incomplete = directory_lacks_channels(s->directory);
+    if (s->next_version == directory_live_version(s->directory) &&
+        s->next_is_incomplete == is_incomplete) {
         postpone_refresh(s);
         return 0;
     }
@@ -185,6 +190,7 @@ static int refresh(struct edge_streams *s)
         return rc;
     }
     s->next_version = directory_live_version(s->directory);
+    s->next_is_incomplete = is_incomplete;
     if (directory_live_count(s->directory) > AT_ONCE_MAX) {
         routine_start(&s->listing, 0);
         return 0;
@@ -216,6 +222,11 @@ const struct edge_stream *const *edge_streams_by(const struct edge_streams *s,
 {
     *ret_n = s->list.n;
     return s->list.by[order];
+}
+
+bool edge_streams_are_incomplete(const struct edge_streams *s)
+{
+    return s->is_incomplete;
 }
 
 json_t *edge_streams_categories(const struct edge_streams *s)
@@ -279,16 +290,22 @@ static const struct edge_stream *stream_at(const struct edge_streams *s, enum ed
     return s->list.by[order][index];
 }
 
+static void put_end(const struct edge_streams *s, struct bytes *out)
+{
+    bytes_printf(out, "%s}", s->is_incomplete ? ",\"incomplete\":true" : "");
+}
+
 /* `last` NULL: there is no further page. */
-static void put_page_end(struct bytes *out, enum edge_order order, unsigned total,
-                         const struct edge_stream *last)
+static void put_page_end(const struct edge_streams *s, struct bytes *out, enum edge_order order,
+                         unsigned total, const struct edge_stream *last)
 {
     bytes_printf(out, "],\"total\":%u,\"next\":", total);
     if (last != NULL) {
-        bytes_printf(out, "\"%" PRIu64 ".%s\"}", value_in(order, last), last->channel);
+        bytes_printf(out, "\"%" PRIu64 ".%s\"", value_in(order, last), last->channel);
     } else {
-        bytes_printf(out, "null}");
+        bytes_printf(out, "null");
     }
+    put_end(s, out);
 }
 
 static void render(const struct edge_streams *s, const struct edge_streams_query *q,
@@ -314,7 +331,7 @@ static void render(const struct edge_streams *s, const struct edge_streams_query
             last = one;
         }
     }
-    put_page_end(out, q->order, total, more ? last : NULL);
+    put_page_end(s, out, q->order, total, more ? last : NULL);
 }
 
 /* Returns the number of all matches. */
@@ -356,7 +373,7 @@ static void render_spread(const struct edge_streams *s, const struct edge_stream
         n += put_stream(s, out, first[places.at[i].claim.order], n == 0) ? 1 : 0;
     }
     bool more = total > places.n;
-    put_page_end(out, q->order, total, more ? first[fair_list_unbroken(&places) - 1] : NULL);
+    put_page_end(s, out, q->order, total, more ? first[fair_list_unbroken(&places) - 1] : NULL);
 }
 
 static int finish(struct bytes *out, struct http_body **ret_body)
@@ -422,7 +439,8 @@ static int whole_list(struct edge_streams *s, struct http_body **ret_body)
         for (size_t i = 0, n = 0; i < s->list.n; i++) {
             n += put_stream(s, &out, s->list.by[EDGE_NEWEST][i], n == 0) ? 1 : 0;
         }
-        bytes_printf(&out, "]}");
+        bytes_printf(&out, "]");
+        put_end(s, &out);
         int rc = finish(&out, &s->whole);
         if (rc != 0) {
             return rc;

@@ -43,7 +43,9 @@ void edge_streams_tick(struct edge_streams *streams);
 /* The present list. EDGE_NEWEST or EDGE_VIEWERS. Valid until the next refresh. */
 const struct edge_stream *const *edge_streams_by(const struct edge_streams *streams,
                                                  enum edge_order order, size_t *ret_n);
-/* A page of the present list as {"streams", "total", "next"}; a new reference. */
+/* The present list may lack the channels of a partition. */
+bool edge_streams_are_incomplete(const struct edge_streams *streams);
+/* A page of the present list as {"streams", "total", "next", "incomplete"}; a new reference. */
 int edge_streams_page(struct edge_streams *streams, const struct edge_streams_query *query,
                       struct http_body **ret_body);
 

@@ -63,6 +63,11 @@ static uint32_t count_missing(const struct node_directory *d, bool only_running)
     return n;
 }
 
+bool directory_lacks_channels(const struct node_directory *d)
+{
+    return d->is_kept ? count_missing(d, false) > 0 : d->copy.lacks_channels;
+}
+
 void directory_check_filled(struct node_directory *d, bool has_timed_out)
 {
     if (d->is_kept && !d->is_filled && (has_timed_out || count_missing(d, true) == 0)) {

@@ -22,6 +22,9 @@ bool directory_forward(const struct node *node, struct http_exchange *ex);
 bool directory_is_kept(const struct node_directory *d);
 /* Each partition with a running home has been read once, or has failed for a while. */
 bool directory_is_filled(const struct node_directory *d);
+/* The live channels may lack those of a partition. On a node that does not keep the directory, this
+ * is about its copy of the set. */
+bool directory_lacks_channels(const struct node_directory *d);
 /* Some of the entries come from other nodes. */
 bool directory_is_fetching(const struct node_directory *d);
 
@@ -90,5 +93,7 @@ int directory_read(struct node_directory *d, directory_change_cb cb, void *data)
 bool directory_videos_are_read(const struct node_directory *d);
 /* False: the channel's partition is missing, so the reader may have videos that are gone. */
 bool directory_follows_videos_of(struct node_directory *d, const char *channel);
+/* That holds for all channels. It becomes true only in directory_read. */
+bool directory_follows_all_videos(const struct node_directory *d);
 
 #endif

@@ -91,6 +91,7 @@ void directory_live_on_call(void *directory, struct incoming *in, const void *me
         return;
     }
     reply.source = d->live_source;
+    reply.lacks_channels = directory_lacks_channels(d);
     reply.position = request->source == d->live_source ? request->position : 0;
     fill_page(&d->live_set, page, &reply);
     call_reply(in, &reply.base);
@@ -130,6 +131,7 @@ static int apply(struct node_directory *d, const Weir__LiveSetReply *reply)
     }
     copy->position = reply->position;
     if (reply->has_more) {
+        copy->lacks_channels |= reply->lacks_channels;
         return 0;
     }
     if (copy->is_filling) {
@@ -137,6 +139,7 @@ static int apply(struct node_directory *d, const Weir__LiveSetReply *reply)
     }
     copy->is_filling = false;
     copy->is_complete = true;
+    copy->lacks_channels = reply->lacks_channels;
     copy->current_ms = copy->position_ms = now_ms(d);
     return 0;
 }

@@ -116,6 +116,7 @@ struct directory_copy {
     uint64_t source, position;
     bool is_filling;      /* from this source */
     bool is_complete;     /* it was, at `current_ms` */
+    bool lacks_channels;  /* the source did, at its last reply */
     uint64_t position_ms; /* the source knows all later ends for a while */
     uint64_t current_ms, due_ms;
 };

@@ -141,6 +141,16 @@ bool directory_follows_videos_of(struct node_directory *d, const char *channel)
     return directory_part_of(d, channel)->videos.is_read;
 }
 
+bool directory_follows_all_videos(const struct node_directory *d)
+{
+    for (uint32_t p = 0; p < d->n_parts; p++) {
+        if (!d->parts[p].videos.is_read) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* --- Reading --- */
 
 struct reading {

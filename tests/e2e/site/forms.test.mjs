@@ -218,6 +218,22 @@ test('a list says that its personal part has failed, and ends with the log-in', 
   await page.getByText('Only for Ada').waitFor({ state: 'detached' });
 });
 
+test("the site's lists say when they lack a partition", async (t) => {
+  for (const [path, list] of [
+    ['/-/search?q=chess', '/api/me/search?q=chess'],
+    ['/', '/api/me/videos'],
+    ['/', '/api/streams'],
+    ['/category/chess', '/api/streams'],
+    ['/category/chess', '/api/me/search?q=chess'],
+  ]) {
+    const page = await open(t, '/healthz');
+    await amend(page, list, { incomplete: true });
+    await page.goto(node.http + path);
+    await page.getByText('Some entries may be missing').waitFor();
+    await page.close();
+  }
+});
+
 test('the URL of a deleted video does not read the whole library', async (t) => {
   const page = await open(t, '/-/account');
   const asked = requestsOf(page, '/broadcasts?limit=100');

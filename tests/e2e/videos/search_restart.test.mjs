@@ -19,17 +19,28 @@ async function add(channel, title) {
 
 const retitle = (title, to) => club.must('PUT', `/broadcasts/${ids[title]}/title`, { title: to });
 
-/** The first response of the reader's own index. Before, it hands searches to other homes. */
-async function search(q) {
+/** The first complete response of the reader's own index. Before, it hands searches to other homes.
+ * On a busy machine it may also lack partitions for a while; those responses join `incomplete`. */
+async function search(q, incomplete = []) {
   const ask = async () => {
     const forwarded = await reader.metric('weir_homes_forwarded_total');
     const found = await reader.json(`/api/search?q=${q}&limit=50`);
-    return forwarded === (await reader.metric('weir_homes_forwarded_total')) && found;
+    if (forwarded !== (await reader.metric('weir_homes_forwarded_total'))) return false;
+    if (found.incomplete) incomplete.push(found);
+    return !found.incomplete && found;
   };
   return until('its own search', ask);
 }
 
-const titles = async (q) => (await search(q)).broadcasts.map(({ title }) => title).sort();
+const titlesOf = ({ broadcasts }) => broadcasts.map(({ title }) => title).sort();
+const titles = async (q) => titlesOf(await search(q));
+
+/** An incomplete response may lack the video, but has no outdated one. */
+async function findsAtOnce(q, title) {
+  const incomplete = [];
+  assert.deepEqual(titlesOf(await search(q, incomplete)), [title]);
+  for (const earlier of incomplete.flatMap(titlesOf)) assert.equal(earlier, title);
+}
 
 async function finds(q, expected) {
   await until(`the videos for ${q}`, async () => {
@@ -95,7 +106,7 @@ test('after kill -9, the first response has what other homes have changed meanwh
   await club.must('PUT', `/audience/${ids['Kiln stoneware']}`, { audience: 'users' });
   await retitle('Kiln', 'Kiln glaze');
   await startReader();
-  assert.deepEqual(await titles('kiln'), ['Kiln glaze']);
+  await findsAtOnce('kiln', 'Kiln glaze');
   for (const q of ['porcelian', 'stonewaer']) assert.equal((await search(q)).meant, null);
   await hasResumed();
 });
@@ -119,7 +130,7 @@ test('homes that have lost their views send all videos again', async () => {
   }
   for (const node of others) await until(`${node.name} ready`, () => node.get('/readyz'));
   await startReader();
-  assert.deepEqual(await titles('kiln'), ['Kiln ash']);
+  await findsAtOnce('kiln', 'Kiln ash');
   await finds('rowing', ARCHIVE);
   assert.ok((await reader.metric(READ)) > UNCHANGED);
 });
@@ -131,7 +142,7 @@ test('a move of homes hides no change', async () => {
   await retitle('Kiln', 'Kiln salt');
   const drained = drain(cluster, leaver);
   await startReader();
-  assert.deepEqual(await titles('kiln'), ['Kiln salt']);
+  await findsAtOnce('kiln', 'Kiln salt');
   await drained;
   await homesSettled(cluster);
   await retitle('Kiln', 'Kiln soda');

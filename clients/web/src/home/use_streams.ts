@@ -31,7 +31,8 @@ export function useStreams(query: StreamQuery, known?: Stream[]): Paged<Live, St
   const key = JSON.stringify(query);
   const load = async (after: string, isRefresh: boolean) => {
     const answer = await streams({ ...query, ...(after ? { after } : { spread: 1 }) }, isRefresh);
-    return { ok: true, value: { items: answer.streams, next: answer.next, answer } } as const;
+    const { streams: items, next, incomplete } = answer;
+    return { ok: true, value: { items, next, incomplete, answer } } as const;
   };
   const list = usePages<Live, StreamPage>(`streams ${key}`, load, REFRESH_MS);
   const shown = useRef<{ key: string; items?: Live[] }>({ key, items: known });

@@ -28,10 +28,11 @@ function Videos({ category }: { category: string }) {
     const items = found.broadcasts.filter((b) => comparable(b.category) === comparable(category));
     // A common word in titles must not make the list read all results.
     emptyPages.current = items.length === 0 && after !== '' ? emptyPages.current + 1 : 0;
-    const incomplete = emptyPages.current > EMPTY_PAGES;
+    const isCut = emptyPages.current > EMPTY_PAGES;
+    const incomplete = isCut || found.incomplete;
     return {
       ok: true,
-      value: { items, incomplete, next: incomplete ? null : found.next?.broadcasts },
+      value: { items, incomplete, next: isCut ? null : found.next?.broadcasts },
     };
   });
   if (!list.items?.length && !list.problem && !list.isIncomplete) return null;

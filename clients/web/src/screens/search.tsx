@@ -32,7 +32,7 @@ function useFound<K extends Kind>(kind: K, text: string, find: Find) {
   return usePages<Found[K][number], Found>(`${kind} ${text}`, async (after) => {
     const answer = await find(after);
     const next = answer.next?.[kind];
-    const incomplete = after !== '' && !next && answer.incomplete;
+    const incomplete = after !== '' && answer.incomplete; // the first page's note is at the top
     return { ok: true, value: { items: answer[kind], next, incomplete, answer } };
   });
 }

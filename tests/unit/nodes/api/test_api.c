@@ -20,7 +20,7 @@
 #include "nodes/api/payments/payments.h"
 #include "nodes/homes/homes.h"
 #include "nodes/runtime/role.h"
-#include "nodes/services/directory/directory.h"
+#include "nodes/services/directory/priv.h"
 #include "nodes/site/secrets/keyring.h"
 #include "proto/accounts.pb-c.h"
 #include "proto/lifecycle.pb-c.h"
@@ -543,6 +543,37 @@ static void bridge__copies_follows_in_a_batch(void **state)
     RUN_UNTIL(n_done == 10);
 }
 
+static bool are_news_incomplete(const char *headers)
+{
+    ask_start("GET", "/api/me/news?follows=1", NULL, headers);
+    RUN_UNTIL(answer.done);
+    assert_int_equal(answer.status, 200);
+    return json_is_true(json_object_get(answer.json, "incomplete"));
+}
+
+static void news__are_incomplete_while_a_followed_channel_may_be_missing(void **state)
+{
+    struct directory_part *part = &node.live_channels->parts[0];
+    char headers[ACCOUNT_SECRET_MAX + 32];
+    (void)state;
+    make_demo();
+    fake_log_rules("accounts", VIEW_RULES_6);
+    fake_log_rules("chat", VIEW_RULES_6);
+    assert_int_equal(ask("POST", "/api/admin/users", "{\"name\":\"bob\"}"), 201);
+    assert_int_equal(ask("POST", "/api/admin/users/bob/tokens", "{\"scopes\":[\"account\"]}"), 201);
+    (void)snprintf(headers, sizeof(headers), "Authorization: Bearer %s\r\n", text("token"));
+    RUN_UNTIL(part->is_filled);
+    directory_part_clear(part);
+    assert_false(are_news_incomplete(headers));
+    ask_start("PUT", "/api/channels/demo/follow", NULL, headers);
+    RUN_UNTIL(answer.done);
+    assert_int_equal(answer.status, 200);
+    assert_true(are_news_incomplete(headers));
+    directory_feed_start(part);
+    RUN_UNTIL(part->is_filled);
+    assert_false(are_news_incomplete(headers));
+}
+
 static void views__return_offset_and_hash(void **state)
 {
     uint8_t hash[32];
@@ -737,6 +768,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(refund__is_booked_once_and_listed, setup, teardown),
         cmocka_unit_test_setup_teardown(bridge__grants_the_badge_once, setup, teardown),
         cmocka_unit_test_setup_teardown(bridge__copies_follows_in_a_batch, setup, teardown),
+        cmocka_unit_test_setup_teardown(
+            news__are_incomplete_while_a_followed_channel_may_be_missing, setup, teardown),
         cmocka_unit_test_setup_teardown(views__return_offset_and_hash, setup, teardown),
         cmocka_unit_test_setup_teardown(nodes__are_listed_with_their_public_urls, setup, teardown),
         cmocka_unit_test_setup_teardown(unknown_outcome__is_reported, setup, teardown),

@@ -63,6 +63,29 @@ static void broadcast__is_found_until_it_is_deleted(void **state)
     RUN_UNTIL(has("/api/search?q=lighthouse", "broadcasts", "[]"));
 }
 
+static void missing_partition__makes_responses_incomplete_until_it_is_read(void **state)
+{
+    static const char *const paths[] = {"/api/search?q=lighthouse", "/api/videos"};
+    struct directory_part *part = &node.live_channels->parts[0];
+    (void)state;
+    make_demo();
+    broadcast();
+    RUN_UNTIL(has(paths[0], "broadcasts", LIGHTHOUSE));
+    assert_null(json_object_get(answer.json, "incomplete"));
+    assert_true(has("/api/search?q=lighthuose", "meant", "\"The old lighthouse\""));
+
+    directory_part_clear(part);
+    for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++) {
+        assert_true(has(paths[i], "broadcasts", "[]"));
+        assert_true(json_is_true(json_object_get(answer.json, "incomplete")));
+    }
+    assert_true(has("/api/search?q=lighthuose", "meant", "null"));
+
+    directory_feed_start(part);
+    RUN_UNTIL(get(paths[0]) == 200 && json_object_get(answer.json, "incomplete") == NULL);
+    assert_int_equal(json_array_size(json_object_get(answer.json, "broadcasts")), 1);
+}
+
 static void restarted_node__gives_the_same_answers(void **state)
 {
     (void)state;
@@ -515,6 +538,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(channel__is_found_as_it_is_now),
         TEST(broadcast__is_found_until_it_is_deleted),
+        TEST(missing_partition__makes_responses_incomplete_until_it_is_read),
         TEST(restarted_node__gives_the_same_answers),
         TEST(channel__whose_owner_is_folded_later_is_found),
         TEST(all_stored_channels__are_read_at_the_start),

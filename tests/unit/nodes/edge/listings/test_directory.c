@@ -163,6 +163,34 @@ static void directory__keeps_old_entries_until_a_new_source_is_read(void **state
     assert_top("{\"streams\":[\"c2\",\"c1\"],\"total\":2,\"next\":null}");
 }
 
+static void assert_lists_become(bool is_incomplete)
+{
+    static const char *const paths[] = {"/api/streams", "/api/streams?limit=5",
+                                        "/api/streams?spread=1", "/api/categories"};
+    const uint64_t hang_ns = env_now_ns(node.env) + 120 * (uint64_t)EDGE_STREAMS_NS;
+    while (has(get(paths[0], 200), "incomplete") != is_incomplete) {
+        assert_true(env_now_ns(node.env) < hang_ns);
+    }
+    for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++) {
+        json_t *list = json_loads(get(paths[i], 200), 0, NULL);
+        assert_non_null(list);
+        assert_ptr_equal(json_object_get(list, "incomplete"), is_incomplete ? json_true() : NULL);
+        json_decref(list);
+    }
+}
+
+/* No channel comes or goes here, so only the partition's state can renew the lists. */
+static void missing_partition__makes_the_lists_incomplete(void **state)
+{
+    (void)state;
+    assert_lists_become(false);
+    directory_part_clear(part);
+    assert_lists_become(true);
+    assert_false(has(get("/api/streams?channel=" FEED_CHANNEL, 200), "incomplete"));
+    assert_int_equal(receive(1, 0, 0, false), 0);
+    assert_lists_become(false);
+}
+
 static void directory__refuses_a_damaged_answer(void **state)
 {
     uint8_t damaged[] = {0, 0, 0, 0, 0x22, 0x7f};
@@ -295,6 +323,7 @@ int main(void)
         TEST(list__is_sorted_while_channels_come_and_go),
         TEST(directory__reads_the_golden_file_and_no_other_version),
         TEST(directory__keeps_old_entries_until_a_new_source_is_read),
+        TEST(missing_partition__makes_the_lists_incomplete),
         TEST(directory__refuses_a_damaged_answer),
         TEST(served_channel__comes_and_goes_without_a_turn_of_the_loop),
         TEST(tombstone__stays_for_other_nodes_until_the_channel_returns),
