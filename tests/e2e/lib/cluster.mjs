@@ -24,6 +24,7 @@ import { observedFetch, observeProgram } from '../api/observed.mjs';
 import { untilStored, refusal, whenAvailable } from './available.mjs';
 import { publicName } from './names.mjs';
 import { PROXY_ADDRESS, startNginx } from './nginx.mjs';
+import './time/ending.mjs';
 import { longerDeadlines, withTiming } from './time/timing.mjs';
 
 export const top = resolve(dirname(fileURLToPath(import.meta.url)), '../../..');
