@@ -214,8 +214,19 @@ test('tabs: logging out in one affects all, and a throttled one keeps its connec
   await context.close();
 });
 
-test('behind a proxy the page stays at its address, and uses public addresses when that fails', async () => {
+/** Runs in the page. A chat that waits for its server tries to join at another one, without nonces. */
+function dropChatProbes() {
+  const { send } = WebSocket.prototype;
+  WebSocket.prototype.send = function (data) {
+    const { type, nonce } = this.url.endsWith('/chat') ? JSON.parse(data) : {};
+    const isProbe = ['auth', 'join'].includes(type) && nonce === undefined;
+    if (!isProbe || window.mayProbe) send.call(this, data);
+  };
+}
+
+test('behind a proxy the page stays at its address, and uses public addresses when that fails', async (t) => {
   const front = await proxy(node);
+  t.after(() => front.stop());
   const inner = { name: 'n1', http: `127.0.0.1:${node.ports.http}` };
   const { page, asked } = await watch({
     base: front.http,
@@ -235,16 +246,23 @@ test('behind a proxy the page stays at its address, and uses public addresses wh
 
   // On a busy machine the proxy is slow, and the page would rightly take an address that answers sooner.
   const probe = new RegExp(`^${node.http}/(api/nodes|readyz|hls)`);
-  const { page: other, asked: tried } = await watch({
+  const used = [];
+  const { page: other } = await watch({
     base: front.http,
-    prepare: (p) => p.route(probe, (route) => route.abort()),
+    prepare: async (p) => {
+      p.on('websocket', (socket) => {
+        const url = socket.url();
+        if (url.endsWith('/chat')) socket.once('framesent', () => used.push(url));
+        else used.push(url);
+      });
+      await p.addInitScript(dropChatProbes);
+      await p.route(probe, (route) => route.abort());
+    },
   });
   await enterToken(other, channel.owner.token);
-  assert.deepEqual(
-    tried.filter((u) => u.startsWith('ws') && new URL(u).host !== new URL(front.http).host),
-    [],
-  );
+  assert.deepEqual([...new Set(used.map((u) => new URL(u).host))], [new URL(front.http).host]);
   await other.unroute(probe);
+  await other.evaluate(() => (window.mayProbe = true));
   await front.stop();
   const at = await playerState(other);
   await until(
