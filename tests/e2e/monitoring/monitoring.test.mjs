@@ -144,37 +144,48 @@ async function plays(page, seconds = 1) {
   });
 }
 
-/** Stops the stream's worker until the page has stood still for a second. Returns the player's mode
- * at that time, and the seconds that it has played since its last jump or change of the mode. */
+/** Runs in the page, until it has stood still for a second. Returns the player's mode at that time,
+ * and the seconds that it has played since its last jump or change of the mode. */
+async function awaitStandstill() {
+  const STEPS_MAX = 200; // far beyond the player's longest buffer
+  const position = () => document.querySelector('video').currentTime;
+  for (let still = 0, steps = 0; still < 10; steps++) {
+    if (steps === STEPS_MAX) return undefined;
+    const last = position();
+    await new Promise((done) => setTimeout(done, 100));
+    still = position() === last ? still + 1 : 0;
+  }
+  const { dataset, played } = document.querySelector('video');
+  const last = played.length - 1;
+  return { mode: dataset.mode, steadyS: last < 0 ? 0 : played.end(last) - played.start(last) };
+}
+
+/** Stops the stream's worker until the page stands still. undefined: the node has replaced the
+ * worker before the player's buffer was empty. */
 async function stall(page) {
   const { pid } = workerOf(cluster, 'mara');
   process.kill(pid, 'SIGSTOP');
-  const standstill = await page.evaluate(async () => {
-    const position = () => document.querySelector('video').currentTime;
-    for (let still = 0; still < 10;) {
-      const last = position();
-      await new Promise((done) => setTimeout(done, 100));
-      still = position() === last ? still + 1 : 0;
-    }
-    const { dataset, played } = document.querySelector('video');
-    const last = played.length - 1;
-    return { mode: dataset.mode, steadyS: last < 0 ? 0 : played.end(last) - played.start(last) };
-  });
   try {
-    process.kill(pid, 'SIGCONT');
-  } catch (e) {
-    assert.equal(e.code, 'ESRCH'); // its node has replaced it
+    const standstill = await page.evaluate(awaitStandstill);
+    assert.ok(standstill || workerOf(cluster, 'mara').pid !== pid, 'it plays without a worker');
+    return standstill;
+  } finally {
+    try {
+      process.kill(pid, 'SIGCONT');
+    } catch (e) {
+      assert.equal(e.code, 'ESRCH'); // its node has replaced it
+    }
   }
-  return standstill;
 }
 
 /** Loads the page, and makes it stall in this mode. On a busy machine, the player may first change
- * its mode, or jump ahead. The wait after a jump is no stall. */
+ * its mode, lengthen its buffer, or jump ahead. The wait after a jump is no stall. */
 function stallInMode(page, url, mode) {
   return undisturbed(async () => {
     await page.goto(url);
     await plays(page);
     const standstill = await stall(page);
+    if (!standstill) return { disturbance: 'a new worker has begun before the buffer was empty' };
     if (standstill.mode !== mode) return { disturbance: `the player has left the mode ${mode}` };
     return { disturbance: standstill.steadyS < 0.5 && 'the player has jumped before the stall' };
   });
