@@ -14,7 +14,7 @@ import {
 import type { Source } from './source.mjs';
 
 const FAST_KBIT = 50_000;
-const SMALL_AUDIENCES = [1, 2, 3];
+export const SMALL_AUDIENCES = [1, 2, 3];
 const LAST_AUDIENCE = 2; // slow viewers of the smallest watched stream, as in the plan
 const AUDIENCE_EACH = 10; // a tenth of the viewers takes a lower quality
 const SERVED_MIN = 0.9; // of the time
@@ -63,13 +63,18 @@ async function observe(players: Player[], seconds: number): Promise<Service> {
   };
 }
 
-/** `cores` counts from the viewers' arrival, and `settledCores` after their search. */
-export async function smallAudiences(site: Site, source: Source, timing: Timing) {
-  const channels = await startStreams(site, source.film, SMALL_AUDIENCES.length);
-  const cores = meterCores(site, channels);
-  const players = await startPlayers(site, slowSeats(source, channels, SMALL_AUDIENCES));
+/** One stream, with the viewers that it has among the small audiences. `cores` counts from their
+ * arrival, and `settledCores` after their search. */
+export async function smallAudience(site: Site, source: Source, rank: number, timing: Timing) {
+  const [channel] = await startStreams(site, source.film, 1);
+  const ranks = SMALL_AUDIENCES.map((_, i) => String(i));
+  const seats = slowSeats(source, ranks, SMALL_AUDIENCES)
+    .filter((seat) => seat.channel === ranks[rank])
+    .map(({ kbit }) => ({ channel, kbit }));
+  const cores = meterCores(site, [channel]);
+  const players = await startPlayers(site, seats);
   await sleep(1000 * timing.settleSeconds);
-  const settledCores = meterCores(site, channels);
+  const settledCores = meterCores(site, [channel]);
   const slow = await observe(players, timing.seconds);
   return { slow, cores: cores(), settledCores: settledCores() };
 }

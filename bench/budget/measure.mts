@@ -3,12 +3,12 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { readArguments, refuse, runParts } from '../../bench/lib/command.mjs';
-import { plannedSource, print } from '../../bench/lib/run.mjs';
+import { plannedSource, print, sum } from '../../bench/lib/run.mjs';
 import { weir } from '../../tests/e2e/lib/cluster.mjs';
-import { fullMachine, type Service, smallAudiences } from './audiences.mjs';
+import { fullMachine, type Service, SMALL_AUDIENCES, smallAudience } from './audiences.mjs';
 import { multitrackCores, ownLadderCores } from './ladders.mjs';
-import { withSite } from './site.mjs';
-import { formatOfMachine, FORMATS } from './source.mjs';
+import { type Side, withSite } from './site.mjs';
+import { formatOfMachine, FORMATS, type Source } from './source.mjs';
 
 const USAGE = './dev bench budget [--quick] [--source FORMAT] [--streams N] [LINE...]';
 const OPTIONS = {
@@ -37,7 +37,6 @@ const { values, positionals } = readArguments(OPTIONS, USAGE) as Arguments;
 if (!/^[1-9]\d*$/.test(values.streams ?? '1')) refuse('--streams must be at least 1', USAGE);
 const formatName = values.source ?? formatOfMachine();
 if (!Object.hasOwn(FORMATS, formatName)) refuse('--source must be 1080p60 or 720p30', USAGE);
-const format = FORMATS[formatName];
 const effort = values.quick ? QUICK : THOROUGH;
 
 const ON_DEMAND = 'media.encode = on_demand';
@@ -51,9 +50,31 @@ const SIDES = [
 
 const folder = mkdtempSync(join(tmpdir(), 'weir-budget-'));
 process.on('exit', () => rmSync(folder, { recursive: true }));
-const source = { ...format, film: plannedSource(join(folder, 'source.mp4'), format.mbit, format) };
-print('budget.source', format.mbit, `Mbit/s of ${formatName}`);
+const source = sourceOf(formatName, 'budget.source');
 let ladderCores: number | undefined;
+
+function sourceOf(name: string, line: string): Source {
+  const format = FORMATS[name];
+  print(line, format.mbit, `Mbit/s of ${name}`);
+  return { ...format, film: plannedSource(join(folder, `${line}.mp4`), format.mbit, format) };
+}
+
+/** The streams run one after the other, so even a slow machine carries the plan's source. */
+async function smallAudiences(side: Side, stream: Source) {
+  const runs: Awaited<ReturnType<typeof smallAudience>>[] = [];
+  for (const rank of SMALL_AUDIENCES.keys()) {
+    runs.push(await withSite(side, (site) => smallAudience(site, stream, rank, effort.small)));
+  }
+  const total = (of: (run: (typeof runs)[number]) => number): number => sum(runs, of);
+  const viewers = total(({ slow }) => slow.viewers);
+  const served = total(({ slow }) => slow.viewers * slow.servedShare);
+  const used = total(({ slow }) => slow.viewers * slow.servedShare * slow.usedShare);
+  return {
+    slow: { viewers, servedShare: served / viewers, usedShare: used / Math.max(1, served) },
+    cores: total(({ cores }) => cores),
+    settledCores: total(({ settledCores }) => settledCores),
+  };
+}
 
 async function coresOfLadder(): Promise<number> {
   if (ladderCores === undefined) {
@@ -83,9 +104,10 @@ const LINES: Record<string, () => Promise<void>> = {
     print('budget.multitrack_ratio', cores / own, 'x', 3);
   },
   async cpu_ratio() {
+    const stream = sourceOf(values.source ?? '1080p60', 'budget.small.source');
     const results = [];
     for (const { prefix, side } of SIDES) {
-      const result = await withSite(side, (site) => smallAudiences(site, source, effort.small));
+      const result = await smallAudiences(side, stream);
       print(`${prefix}.small.cpu`, result.cores, 'cores', 3);
       print(`${prefix}.small.settled_cpu`, result.settledCores, 'cores', 3);
       printService(`${prefix}.small`, result.slow);

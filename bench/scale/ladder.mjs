@@ -85,7 +85,9 @@ export function measureLadder(seconds, { hasBudget }) {
     const { channel, viewers } = await startLoad(cluster, qualities, pace);
     const isCheapened = hasBudget ? () => false : followPreset(node, channel.name, '160p');
     await untilAllAreServed(viewers, isCheapened);
-    const { result } = await whileServed({ viewers, pace }, () => cpuOfNodes(cluster, seconds / pace));
+    const { result } = await whileServed({ viewers, pace }, () =>
+      cpuOfNodes(cluster, seconds / pace),
+    );
     const master = await masterPlaylist(node, `/hls/${channel.name}/master.m3u8`);
     if (master.length <= new Set(qualities).size || (await isCheapened())) {
       throw new Error('the machine is too slow for the ladder');

@@ -7,9 +7,10 @@
 #include "media/image/picture_frame.h"
 #include "media/worker/encoding/halve.h"
 
-#define PLANES   3
-#define LOBES    4
-#define SIDE_MIN 32 /* the filter must fit into the frame */
+#define PLANES      3
+#define LOBES       4
+#define CHEAP_LOBES 2
+#define SIDE_MIN    32 /* the filter must fit into the frame */
 /* A frame with this many times the lines can be halved. The filter then still has enough to
  * shrink, and removes most of the aliasing. */
 #define HALVED_FROM 3
@@ -71,14 +72,14 @@ static zimg_image_format format_of(const AVFrame *f)
     return format;
 }
 
-static int open_graph(struct lanczos *l, const AVFrame *from, const AVFrame *to)
+static int open_graph(struct lanczos *l, const AVFrame *from, const AVFrame *to, bool is_cheap)
 {
     const zimg_image_format input = format_of(from), output = format_of(to);
     zimg_graph_builder_params params;
     size_t size = 0;
     zimg_graph_builder_params_default(&params, ZIMG_API_VERSION);
     params.resample_filter = ZIMG_RESIZE_LANCZOS;
-    params.filter_param_a = LOBES;
+    params.filter_param_a = is_cheap ? CHEAP_LOBES : LOBES;
     params.resample_filter_uv = ZIMG_RESIZE_BILINEAR;
     close_graph(l);
     l->graph = zimg_filter_graph_build(&input, &output, &params);
@@ -88,6 +89,7 @@ static int open_graph(struct lanczos *l, const AVFrame *from, const AVFrame *to)
     }
     l->width = from->width;
     l->height = from->height;
+    l->is_cheap = is_cheap;
     return 0;
 }
 
@@ -113,11 +115,13 @@ static int halve_into(const AVFrame *from, AVFrame **half)
     return 0;
 }
 
-static int resize(struct lanczos *l, const AVFrame *from, AVFrame *to)
+static int resize(struct lanczos *l, const AVFrame *from, AVFrame *to, bool is_cheap)
 {
     zimg_image_buffer_const input = {.version = ZIMG_API_VERSION};
     zimg_image_buffer output = {.version = ZIMG_API_VERSION};
-    int av = l->width != from->width || l->height != from->height ? open_graph(l, from, to) : 0;
+    const bool is_open =
+        l->width == from->width && l->height == from->height && l->is_cheap == is_cheap;
+    int av = is_open ? 0 : open_graph(l, from, to, is_cheap);
     if (av < 0) {
         return av;
     }
@@ -143,5 +147,9 @@ int lanczos_run(struct lanczos *l, const AVFrame *from, AVFrame *to, bool is_che
         }
         from = l->halves[i];
     }
-    return resize(l, from, to);
+    if (is_cheap && from->width == 2 * to->width && from->height == 2 * to->height) {
+        halve(from, to);
+        return 0;
+    }
+    return resize(l, from, to, is_cheap);
 }

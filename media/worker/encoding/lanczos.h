@@ -12,13 +12,14 @@ struct lanczos {
     struct zimg_filter_graph *graph;
     void *scratch;
     int width, height; /* of the graph's input */
+    bool is_cheap;     /* the graph's filter */
     AVFrame *halves[LANCZOS_HALVINGS_MAX];
 };
 
 void lanczos_close(struct lanczos *l);
 bool lanczos_applies(const AVFrame *from, const AVFrame *to);
-/* The size of `to` never changes. `is_cheap` halves a much larger frame first, which saves
- * time and makes it a little softer. Negative: an error of FFmpeg. */
+/* The size of `to` never changes. `is_cheap` halves a much larger frame first, and uses a shorter
+ * filter, or none for exactly half the size. That saves time, and makes it a little softer. Negative: an error of FFmpeg. */
 int lanczos_run(struct lanczos *l, const AVFrame *from, AVFrame *to, bool is_cheap);
 
 #endif

@@ -365,6 +365,10 @@ static void deblocking_and_halving__follow_the_size_and_the_preset(void **state)
     assert_int_equal(n_halved, 0);
     assert_int_equal(count_deblocked("48p", true), FRAMES / GOP + 1);
     assert_int_equal(n_halved, FRAMES);
+    (void)count_deblocked("72p", false);
+    assert_int_equal(n_halved, 0);
+    (void)count_deblocked("72p", true);
+    assert_int_equal(n_halved, FRAMES);
 }
 
 static void rung_for_a_file__gets_exact_frames(void **state)
