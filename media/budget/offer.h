@@ -11,8 +11,8 @@
 #include "media/package/rendition.h"
 
 #define OFFER_SHARED_LINES   360
-#define OFFER_SMALL_AUDIENCE 100 /* from here on, it gets a third quality */
-#define OFFER_FULL_AUDIENCE  400 /* and from here on all */
+#define OFFER_SMALL_AUDIENCE 200 /* from here on, it gets a third quality */
+#define OFFER_FULL_AUDIENCE  800 /* and from here on all */
 
 /* A bit for each of the `n` renditions, at most 32, that is listed even while it is paused. That
  * includes all which are not encoded. */

@@ -110,7 +110,7 @@ test('its viewer gets all frames while the budget has room', async () => {
 });
 
 test('the ladder grows with the viewers at a relay', async () => {
-  crowd = watch(relay, 'large', 'source', 130);
+  crowd = watch(relay, 'large', 'source', 260);
   await offers(away, 'large', ALL);
 });
 

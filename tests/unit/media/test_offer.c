@@ -37,10 +37,10 @@ static void ladder__grows_with_the_audience(void **state)
 {
     (void)state;
     assert_offers(ALL, 0, "source 360p 160p audio");
-    assert_offers(ALL, 99, "source 360p 160p audio");
-    assert_offers(ALL, 100, "source 480p 360p 160p audio");
-    assert_offers(ALL, 399, "source 720p 480p 360p 160p audio");
-    assert_offers(ALL, 400, ALL);
+    assert_offers(ALL, 199, "source 360p 160p audio");
+    assert_offers(ALL, 200, "source 480p 360p 160p audio");
+    assert_offers(ALL, 799, "source 720p 480p 360p 160p audio");
+    assert_offers(ALL, 800, ALL);
     assert_offers(ALL, UINT64_MAX, ALL);
 }
 

@@ -420,7 +420,7 @@ static void demand__of_a_small_audience_shares_two_qualities(void **state)
 {
     static const struct {
         double viewers, offered, cores;
-    } cases[] = {{99, 3, 0.4 + 0.1}, {101, 4, 0.4 + 0.6 * 0.45}, {201, 5, 1}};
+    } cases[] = {{199, 3, 0.4 + 0.1}, {201, 4, 0.4 + 0.6 * 0.45}, {401, 5, 1}};
     struct plan_site site = site_of(1, 0);
     struct plan_costs costs = only(COST_LADDER_CORES, 1);
     (void)state;
