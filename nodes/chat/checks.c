@@ -14,6 +14,7 @@
 
 #define CHAT_OFF_SETTING "chat_off"
 #define MEMBERSHIPS_MAX  64 /* of a sender; further ones replace the oldest */
+#define NOT_READ         (-1)
 
 /* An open channel. */
 struct checked_channel {
@@ -26,7 +27,7 @@ struct checked_channel {
 /* Of a user without a role in the channel. A role depends on bans and on their ends. */
 struct membership {
     const struct checked_channel *channel;
-    int64_t follows_ms;
+    int64_t follows_ms; /* NOT_READ until a message needs it: most viewers only claim points */
 };
 
 struct sender {
@@ -307,28 +308,43 @@ static void keep_membership(struct sender *s, struct membership membership)
     }
 }
 
-void checks_membership(struct conn *c, struct request *r)
+static struct membership *membership_of(struct sender *s, const struct checked_channel *channel)
+{
+    for (unsigned i = 0; s != NULL && i < s->n_memberships; i++) {
+        if (s->memberships[i].channel == channel) {
+            return &s->memberships[i];
+        }
+    }
+    return NULL;
+}
+
+enum account_role checks_role(struct conn *c, const struct request *r)
 {
     struct sender *s = sender_of(c);
     const struct checked_channel *channel = channel_of(c->chat, r->room);
-    for (unsigned i = 0; s != NULL && i < s->n_memberships; i++) {
-        if (s->memberships[i].channel == channel) {
-            r->role = ACCOUNT_NONE;
-            r->follows_ms = s->memberships[i].follows_ms;
-            return;
-        }
+    if (membership_of(s, channel) != NULL) {
+        return ACCOUNT_NONE;
     }
-    struct views *views = c->chat->views;
     struct user_standing user;
-    bool has_no_role =
-        standing_of_user(views, r->room, c->user, env_wall_ms(c->chat->env), &user) == 0 &&
-        user.given_role == ACCOUNT_NONE;
-    r->role = access_role(&user);
-    r->follows_ms = 0;
-    int rc = follows_since(views, FOLLOWS_OF_CHANNEL, r->room, c->user, &r->follows_ms);
-    if (has_no_role && s != NULL && channel != NULL && (rc == 0 || rc == WEIR_ENOTFOUND)) {
-        keep_membership(s, (struct membership){channel, r->follows_ms});
+    int rc = standing_of_user(c->chat->views, r->room, c->user, env_wall_ms(c->chat->env), &user);
+    if (rc == 0 && user.given_role == ACCOUNT_NONE && s != NULL && channel != NULL) {
+        keep_membership(s, (struct membership){.channel = channel, .follows_ms = NOT_READ});
     }
+    return access_role(&user);
+}
+
+int64_t checks_follows_ms(struct conn *c, const struct request *r)
+{
+    struct membership *kept = membership_of(sender_of(c), channel_of(c->chat, r->room));
+    if (kept != NULL && kept->follows_ms != NOT_READ) {
+        return kept->follows_ms;
+    }
+    int64_t follows_ms = 0;
+    int rc = follows_since(c->chat->views, FOLLOWS_OF_CHANNEL, r->room, c->user, &follows_ms);
+    if (kept != NULL && (rc == 0 || rc == WEIR_ENOTFOUND)) {
+        kept->follows_ms = follows_ms;
+    }
+    return follows_ms;
 }
 
 void checks_color(struct conn *c, const struct request *r, char ret_color[PERSON_COLOR_SIZE])

@@ -17,8 +17,10 @@ void checks_forget(struct conn *c);
 int checks_identity(struct conn *c, struct account_identity *ret_id);
 /* Results as of accounts_channel. */
 int checks_channel(struct chat *chat, const char *name, struct request_channel *ret_channel);
-/* Sets `role` and `follows_ms` of a request that has its identity and its channel. */
-void checks_membership(struct conn *c, struct request *r);
+/* The user's role in the room, for a request that has its identity and its channel. */
+enum account_role checks_role(struct conn *c, const struct request *r);
+/* Since when that user follows the channel; 0: no follower. */
+int64_t checks_follows_ms(struct conn *c, const struct request *r);
 /* As person_color, for the request's user. */
 void checks_color(struct conn *c, const struct request *r, char ret_color[PERSON_COLOR_SIZE]);
 /* True: the accounts give the channel no audience. False: ask the view. */

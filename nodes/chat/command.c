@@ -170,7 +170,7 @@ static bool admit(struct conn *c, const struct command *command, struct request 
         return false;
     }
     if ((command->needs & NEEDS_USER) != 0) {
-        checks_membership(c, r);
+        r->role = checks_role(c, r);
     }
     if ((command->needs & NEEDS_MODERATOR) == NEEDS_MODERATOR && r->role < ACCOUNT_MODERATOR) {
         conn_error(c, "forbidden", r->nonce, "only moderators of %s may do this", r->room);

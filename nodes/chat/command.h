@@ -41,7 +41,6 @@ struct request {
     struct account_identity identity; /* with NEEDS_USER */
     struct request_channel channel;   /* with NEEDS_ROOM */
     enum account_role role;           /* with NEEDS_MEMBER */
-    int64_t follows_ms;               /* with NEEDS_MEMBER: since when; 0: no follower */
     struct chat_draft draft;          /* with a body */
     char *list[MEMBERS_LIST_MAX];
 };

@@ -114,7 +114,7 @@ static void add_facts(struct sending *s)
     m->has_link = words_have_link(m->text, s->normal);
     m->digest = words_digest(s->normal);
     find_emotes(s);
-    m->follows_ms = s->r->follows_ms;
+    m->follows_ms = checks_follows_ms(s->c, s->r);
     if (request_has(s->r, "reply_to")) {
         (void)chat_at(views, s->r->room, m->reply_to, take_parent, s);
     }

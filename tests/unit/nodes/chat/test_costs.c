@@ -16,7 +16,7 @@
 #define ALICE   1
 #define HOUR_MS 3600000
 
-static unsigned n_reads;
+static unsigned n_reads, n_lifecycle_reads;
 static int64_t ahead_ms;
 static uint64_t frozen_ns; /* 0: the clock runs */
 static struct client *alice;
@@ -30,6 +30,7 @@ int __wrap_views_read_begin(struct views *views, enum view_topic topic, uint32_t
                             struct fold_txn **ret_txn)
 {
     n_reads += topic == VIEW_ACCOUNTS || topic == VIEW_LIFECYCLE;
+    n_lifecycle_reads += topic == VIEW_LIFECYCLE;
     return __real_views_read_begin(views, topic, partition, ret_txn);
 }
 
@@ -139,6 +140,20 @@ static void checks__are_read_again_only_after_a_record_about_the_sender(void **s
     assert_int_not_equal(n_reads, 0);
     follow("alice", false);
     assert_int_equal(next_message()->follows_ms, 0);
+}
+
+static void follow__is_read_for_a_message_but_not_for_a_claim(void **state)
+{
+    (void)state;
+    feed_rules(VIEW_CHAT, VIEW_RULES_NEWEST);
+    follow("alice", true);
+    int64_t since_ms = now_ms;
+    n_lifecycle_reads = 0;
+    say(alice, "{\"type\":\"watch\",\"room\":\"room\"}");
+    expect_error(alice, "not_found");
+    assert_int_equal(n_lifecycle_reads, 0);
+    assert_int_equal(next_message()->follows_ms, since_ms);
+    assert_int_not_equal(n_lifecycle_reads, 0);
 }
 
 static void revoke_token(void)
@@ -363,6 +378,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(checks__are_read_again_only_after_a_record_about_the_sender),
+        TEST(follow__is_read_for_a_message_but_not_for_a_claim),
         TEST(revocation__stops_the_next_message),
         TEST(unknown_token__is_refused_as_such_while_private_is_stopped),
         TEST(revocation__counts_in_a_rebuild_without_events),
