@@ -17,7 +17,7 @@ import {
 
 // clients/cli/plan/demand.c interpolates between these two rates.
 const SLOW_PER_S = 32;
-const FAST_PER_S = 2000;
+export const FAST_PER_S = 2000;
 const FAST_CHATTERS = 30; // at each node
 const FAST_ROOMS = 3; // in each partition
 const CHATTERS = 2; // of a room at each home

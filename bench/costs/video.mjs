@@ -1,6 +1,7 @@
 // Costs of streams and viewers. Two bit rates give a fixed part, and one for each Mbit/s.
 import { startStreams, startWatching } from '../scale/load.mjs';
 import { evenChannels } from '../scale/site.mjs';
+import { measureClaims } from './claims.mjs';
 import { growth, HOMES, homesOf, meter, othersOf, PARTITIONS, printCost, seats } from './meter.mjs';
 
 const VIEWERS = 10; // of a stream at each home
@@ -51,7 +52,7 @@ async function ofSmallStreams(cluster, idle, film) {
   await startStreams(forwarded, film, inTurn(others));
   const last = await meter(cluster);
   printCost('stream_forwarded', growth(live, last, forwarded.length).all - stream.all, 'us/s');
-  return { stream, viewer, perHome, mbit: many.mbit, last };
+  return { stream, viewer, perHome, mbit: many.mbit, last, channels: [...channels, ...forwarded] };
 }
 
 async function ofLargeStreams(cluster, { last, perHome }, film) {
@@ -69,7 +70,7 @@ async function ofLargeStreams(cluster, { last, perHome }, film) {
   };
   const plain = await viewerAt(homes);
   const secure = await viewerAt(homes.map((node) => ({ http: node.innerHttps })));
-  return { stream: growth(last, live, channels.length), plain, secure };
+  return { stream: growth(last, live, channels.length), plain, secure, channels };
 }
 
 export async function measureVideo(cluster, idle, films) {
@@ -80,4 +81,5 @@ export async function measureVideo(cluster, idle, films) {
   printLine('worker', [small.stream.workers, large.stream.workers], mbits);
   printLine('viewer', [small.viewer, large.plain.cpu], mbits);
   printCost('https_mbit', (large.secure.cpu - large.plain.cpu) / large.secure.mbit, 'us/s');
+  await measureClaims(cluster, [...small.channels, ...large.channels]);
 }

@@ -45,7 +45,7 @@ export class Chatters {
   acknowledged = 0;
 
   static async join(cluster, seats, prefix = 'user') {
-    const chatters = new Chatters();
+    const chatters = new this();
     const join = async ({ channel, node }, i) => {
       const { token } = await cluster.user(`${prefix}${i}`);
       const open = () => Chat.open(node.ws, { token, room: channel?.name, history: 0 });

@@ -33,7 +33,7 @@ static const double scaled_share[COST_COUNT] = {
     [COST_FETCH_SEND] = 0.8,  [COST_FETCH_RECEIVE] = 0.1, [COST_VIEWER] = 0.4,
     [COST_VIEWER_MBIT] = 0.1, [COST_PAGE_REQUEST] = 0.3,  [COST_PAGE_FORWARDED] = 0.9,
     [COST_PAGE_CACHED] = 0.7, [COST_PROBE] = 1,           [COST_SEARCH] = 1,
-    [COST_FRONT_IDLE] = 0.8,
+    [COST_FRONT_IDLE] = 0.8,  [COST_CLAIM_BUSY] = 0.9,    [COST_LOG_RECORD_FURTHER] = 1,
 };
 
 static bool is_cpu_time(enum plan_cost cost)

@@ -99,7 +99,7 @@ static void add_video_records(const struct model *m, double records, struct work
     double batches = batches_of_video(m->cost, records);
     add_records(m, batches, w);
     w->records += records - batches;
-    w->log += (records - batches) * m->cost[COST_LOG_RECORD_BUSY];
+    w->log += (records - batches) * m->cost[COST_LOG_RECORD_FURTHER];
 }
 
 static double stored_mbit(const struct model *m, const struct channel *c)
@@ -122,19 +122,19 @@ static void add_stream(const struct model *m, const struct channel *c, struct wo
     w->worker += cost[COST_WORKER] + m->site->mbit * cost[COST_WORKER_MBIT];
 }
 
-/* A report of watch time costs its homes at most as much as a message. */
+/* At a low rate, a claim of watch time counts as a message: both are mostly wake-ups. */
 static void add_commands(const struct model *m, const struct channel *c, struct work *w)
 {
     const double *cost = m->cost;
     double watches = c->logged_in / WATCH_EVERY_S;
-    double commands = c->messages + watches;
+    double rate = fmax(c->messages + watches, m->home_commands);
     double forwarded = m->layout->relays > 0 ? 1 : m->away;
     double cost_alone = cost[COST_MESSAGE] + forwarded * cost[COST_COMMAND];
     double at_home = fmax(watches, m->watches) / m->homes;
     double combined = fmin(1 + at_home * WATCH_COMBINED_S, COMBINED_MAX);
     add_records(m, c->messages + watches / combined, w);
-    w->homes +=
-        commands * at_rate(fmax(commands, m->home_commands), cost_alone, cost[COST_MESSAGE_BUSY]);
+    w->homes += c->messages * at_rate(rate, cost_alone, cost[COST_MESSAGE_BUSY]);
+    w->homes += watches * at_rate(rate, cost_alone, cost[COST_CLAIM_BUSY]);
 }
 
 /* `watched` counts each quality once for every home that serves it. */

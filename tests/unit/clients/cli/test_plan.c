@@ -474,6 +474,28 @@ static void demand__shares_syncs_among_the_records_of_a_busy_partition(void **st
     assert_near(demand_of(site, costs, 3).syncs, 0.75 * 9000);
 }
 
+static void demand__of_a_segment_is_one_batch_and_its_further_records(void **state)
+{
+    struct plan_site site = site_of(1000, 0);
+    struct plan_costs costs = only(COST_RENDITION_RECORDS, 2.5);
+    (void)state;
+    site.ladder_percent = 0;
+    costs.of[COST_SEGMENT_RECORDS] = 5;
+    costs.of[COST_LOG_RECORD] = costs.of[COST_LOG_RECORD_BUSY] = 300;
+    costs.of[COST_LOG_RECORD_FURTHER] = 10;
+    assert_near(demand_of(site, costs, 3).log_cores, 500 * (300 + 4 * 10) * 1e-6);
+}
+
+static void demand__of_a_busy_room_has_separate_costs_for_messages_and_claims(void **state)
+{
+    struct plan_site site = site_of(1, 1200000); /* 2,000 claims a second */
+    struct plan_costs costs = only(COST_MESSAGE_BUSY, 100);
+    (void)state;
+    site.chat_per_minute = 1000 * 60;
+    costs.of[COST_CLAIM_BUSY] = 30;
+    assert_near(demand_of(site, costs, 3).front_cores, (1000 * 100 + 2000 * 30) * 1e-6);
+}
+
 static void plan__of_a_small_site_has_one_or_three_machines(void **state)
 {
     struct plan_site site = site_of(5, 200);
@@ -652,6 +674,8 @@ int main(void)
         cmocka_unit_test(demand__of_a_small_audience_shares_two_qualities),
         cmocka_unit_test(demand__has_forwarding_only_with_more_nodes_than_homes),
         cmocka_unit_test(demand__shares_syncs_among_the_records_of_a_busy_partition),
+        cmocka_unit_test(demand__of_a_segment_is_one_batch_and_its_further_records),
+        cmocka_unit_test(demand__of_a_busy_room_has_separate_costs_for_messages_and_claims),
         cmocka_unit_test(plan__of_a_small_site_has_one_or_three_machines),
         cmocka_unit_test(plan__adds_only_relays_when_the_viewers_exceed_three_machines),
         cmocka_unit_test(plan__carries_its_demand_on_the_given_machines_at_every_size),
