@@ -1,6 +1,7 @@
 #include "media/worker/overload.h"
 
-#define TRIAL_US 60000000ll
+#define TRIAL_US            60000000ll
+#define BUDGET_REST_PERCENT 20
 
 void overload_init(struct overload *o, unsigned rungs)
 {
@@ -87,6 +88,13 @@ static void step_down(struct overload *o, const struct overload_frame *f)
     }
 }
 
+/* A budget ends other streams' rungs meanwhile, so a dropped one can return sooner. */
+static int64_t needed_rest_us(const struct overload *o)
+{
+    const bool is_short = o->has_budget && o->active < o->all && o->rest_us == OVERLOAD_REST_US;
+    return is_short ? o->rest_us * BUDGET_REST_PERCENT / 100 : o->rest_us;
+}
+
 void overload_frame(struct overload *o, const struct overload_frame *f)
 {
     int64_t rested_us = f->now_us - o->changed_us;
@@ -100,7 +108,7 @@ void overload_frame(struct overload *o, const struct overload_frame *f)
         overload_drop(o, 0, f->now_us);
     } else if (o->active > 0 && falls_behind(o, f)) {
         step_down(o, f);
-    } else if (o->is_cheap && f->key && rested_us >= o->rest_us &&
+    } else if (o->is_cheap && f->key && rested_us >= needed_rest_us(o) &&
                f->waited_us <= OVERLOAD_WAIT_US) {
         end_rest(o, f->now_us);
     }

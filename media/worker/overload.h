@@ -6,7 +6,8 @@
  * was left meanwhile. The rest doubles when a step up is undone soon.
  *
  * If the node has a budget, that should rather drop another stream's rung. The worker then reports
- * that it is behind, and drops its own only after a longer wait. Pure. */
+ * that it is behind, and drops its own only after a longer wait. Its first rest is short.
+ * Pure. */
 #ifndef MEDIA_WORKER_OVERLOAD_H
 #define MEDIA_WORKER_OVERLOAD_H
 

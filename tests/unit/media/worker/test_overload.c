@@ -79,6 +79,18 @@ static void worker_with_a_budget__reports_before_it_drops_a_rung(void **state)
     assert_int_equal(m.overload.active, 2);
 }
 
+static void worker_with_a_budget__restores_a_rung_soon_once_it_has_helped(void **state)
+{
+    struct machine m = {0};
+    (void)state;
+    overload_init(&m.overload, 1);
+    m.overload.has_budget = true;
+    run(&m, 3, (const int64_t[]){1, 400, 400, 400});
+    assert_int_equal(m.overload.active, 0);
+    run(&m, 4, fast);
+    assert_int_equal(m.overload.active, 1);
+}
+
 static void rung__is_dropped_soon_and_restored_when_there_is_time(void **state)
 {
     struct machine m = {0};
@@ -117,6 +129,7 @@ int main(void)
         cmocka_unit_test(backlog__of_a_new_worker_drops_nothing),
         cmocka_unit_test(preset__steps_down_before_a_rung_is_dropped_and_up_again),
         cmocka_unit_test(worker_with_a_budget__reports_before_it_drops_a_rung),
+        cmocka_unit_test(worker_with_a_budget__restores_a_rung_soon_once_it_has_helped),
         cmocka_unit_test(rung__is_dropped_soon_and_restored_when_there_is_time),
         cmocka_unit_test(rung__that_never_fits_is_tried_less_and_less),
         cmocka_unit_test(all_rungs__are_dropped_after_a_long_halt),
