@@ -2,7 +2,9 @@
 // the worst of those is printed too.
 import { execFileSync } from 'node:child_process';
 import { weir } from '../../tests/e2e/lib/cluster.mjs';
-import { print, sum } from '../lib/run.mjs';
+import { print, range, sum } from '../lib/run.mjs';
+
+const PROBES = 2; // before each site, and after it
 
 /** The members of the plan's `busy_cores` that make up each part. */
 const PARTS = {
@@ -18,6 +20,17 @@ function plan(options, ...flags) {
   return JSON.parse(execFileSync(weir, args, { stdio: ['ignore', 'pipe', 'inherit'] }));
 }
 
+/** The speed of a virtual machine changes within minutes, so it is measured around each site. */
+const measureSpeeds = () => range(PROBES).map(() => plan({ streams: 1, viewers: 0 }, '--measure'));
+
+/** The speeds for the probes' mean CPU time, as options of the plan. */
+function meanSpeeds(name, probes) {
+  const mean = (field) => probes.length / sum(probes, (probe) => 1 / probe[field]);
+  print(`scale.${name}.speed`, mean('speed'), 'x', 2);
+  print(`scale.${name}.encoding_speed`, mean('encoding_speed'), 'x', 2);
+  return { speed: mean('speed'), 'encoding-speed': mean('encoding_speed') };
+}
+
 /** Returns the plan's error in per cent; below 0, the plan is too low. */
 function compare(name, predicted, measured) {
   const error = (100 * (predicted - measured)) / measured;
@@ -30,13 +43,11 @@ function compare(name, predicted, measured) {
 /** Each of `sites` runs a site. It resolves with the `options` and `flags` that describe it to the
  * plan, and the `cpu` time of its parts in ms/s. `costs` is an optional file. */
 export async function planError(sites, costs) {
-  const { speed, encoding_speed: encodingSpeed } = plan({ streams: 1, viewers: 0 }, '--measure');
-  const machine = { speed, 'encoding-speed': encodingSpeed, costs };
-  print('scale.speed', speed, 'x', 2);
-  print('scale.encoding_speed', encodingSpeed, 'x', 2);
   const [ofSites, ofParts] = [[], []];
   for (const [name, run] of Object.entries(sites)) {
+    const before = measureSpeeds();
     const { options, flags = [], cpu } = await run();
+    const machine = { ...meanSpeeds(name, [...before, ...measureSpeeds()]), costs };
     const cores = plan({ ...options, ...machine }, '--even', '--plain', ...flags).busy_cores;
     const parts = Object.keys(cpu);
     const predicted = (part) => 1000 * sum(PARTS[part], (member) => cores[member]);

@@ -44,6 +44,7 @@ export const OTHER_READS = lines(`
   log scrub records; log consume shop.codecs; log consume records --partition 1 --format crc
   cluster homes; cluster homes mara; cluster keys
   plan --streams 100 --viewers 10000 --costs costs.txt
+  plan --ladder 0 --streams 100 --viewers 10000 --costs costs.txt
   backup list shares; backup verify shares --key backup.key; node --check
   log dump records/n1/data/log/meta-0`).concat(
   since05('topic defaults; user export mara; views schema'),
