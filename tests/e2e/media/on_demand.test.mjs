@@ -122,8 +122,10 @@ test('a watched quality outlives its worker', async () => {
 });
 
 test('it outlives the node of its worker, and the connection of its encoder', async () => {
-  await workerOf(cluster, 'river').node.kill();
+  const { node } = workerOf(cluster, 'river');
+  await node.kill();
   encoder.kill();
+  if (node === away) away = cluster.nodes.find((other) => !other.ended); // it may have any worker
   await until('the source', () => newest('source'));
   encoder = stream(away, key, 90, { burst: 0 });
   await continues('72p');
