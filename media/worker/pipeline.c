@@ -49,8 +49,9 @@ static int follow_overload(struct pipeline *p, const char *why, struct error *er
         if (r->thin != thin) {
             changed = true;
             rung_set_thin(r, thin);
+            const char *reason = r->is_refused ? "the node's budget for encoding is used up" : why;
             outlet_warn(r->sink->outlet, WIRE_WARN_LOW_RENDITION_THIN, "%s: %s shows %s",
-                        thin ? why : "transcoding keeps up again",
+                        thin ? reason : "transcoding keeps up again",
                         r->sink->outlet->start.names[r->sink->rendition.rendition],
                         thin ? "key frames only" : "all frames");
         }

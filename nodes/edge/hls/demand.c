@@ -44,19 +44,21 @@ static void report(uint64_t *reported_ns, const struct node *node,
     (void)call_node(node, worker, &request.base, NULL, NULL, NULL);
 }
 
-static bool encodes_without_pause(const struct lifecycle_channel *c)
+/* True if an encoded rendition never pauses, or has only keyframes. */
+static bool may_be_refused(const struct lifecycle_channel *c)
 {
     for (unsigned i = 0; i < c->n_renditions; i++) {
         const struct lifecycle_rendition *r = c->renditions[i];
-        if (!r->has_paused && rendition_of(r->name).kind == RENDITION_ENCODED) {
+        if ((!r->has_paused || r->frame_rate_milli == 0) &&
+            rendition_of(r->name).kind == RENDITION_ENCODED) {
             return true;
         }
     }
     return false;
 }
 
-/* One that has never paused may be on demand too, since the encoder's last connection. A budget
- * ranks those that never pause by the whole audience, because nobody requests a refused one. */
+/* One that has never paused may be on demand too, since the encoder's last connection. Nobody
+ * requests one that a budget has refused, so the source's viewers keep its claim. */
 void edge_demand_rendition(struct edge_demand *d, const struct node *node,
                            const struct lifecycle_channel *c, const struct lifecycle_rendition *r)
 {
@@ -64,7 +66,7 @@ void edge_demand_rendition(struct edge_demand *d, const struct node *node,
         report(&d->reported_ns[r->id], node, c, 1U << r->id,
                r->is_paused ? REPEAT_PAUSED_NS : REPEAT_NS);
     } else if (r->id == 0 && node->config->media_encode_policy != CONFIG_BUDGET_NO &&
-               encodes_without_pause(c)) {
+               may_be_refused(c)) {
         edge_demand_audience(&d->reported_ns[0], node, c);
     }
 }

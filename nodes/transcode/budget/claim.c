@@ -83,13 +83,6 @@ bool claim_see_watch(struct claim *c, const struct wire_watch *watch, uint64_t n
     return true;
 }
 
-void claim_see_refused(struct claim *c, uint32_t refused, uint64_t now_ms)
-{
-    if ((watched_bits(c, now_ms) & ~refused) != 0) {
-        extend(c, refused & c->on_demand, now_ms);
-    }
-}
-
 static void advance_windows(struct claim *c, uint64_t now_ms)
 {
     const uint64_t n = (now_ms - c->window_ms) / CLAIM_WINDOW_MS;
@@ -105,6 +98,19 @@ void claim_see_viewers(struct claim *c, uint32_t viewers, uint64_t now_ms)
     advance_windows(c, now_ms);
     c->viewers[0] = MAX(c->viewers[0], viewers);
     c->unknown_until_ms = 0;
+}
+
+static uint32_t audience_of(struct claim *c, uint64_t now_ms)
+{
+    advance_windows(c, now_ms);
+    return MAX(c->viewers[0], c->viewers[1]);
+}
+
+void claim_see_refused(struct claim *c, uint32_t refused, uint64_t now_ms)
+{
+    if (audience_of(c, now_ms) > 0 || (watched_bits(c, now_ms) & ~refused) != 0) {
+        extend(c, refused & c->on_demand, now_ms);
+    }
 }
 
 static void add_sample(struct claim_scale *s, double factor)
@@ -205,8 +211,7 @@ void claim_describe(struct claim *c, const struct claim_scale *of_node, uint64_t
     const double factor = factor_of(c, of_node, now_ms);
     const uint32_t watched = watched_bits(c, now_ms), fixed = c->encoded & ~c->on_demand;
     const unsigned copy = c->has_copy ? extremes_of(c, fixed).largest : 0;
-    advance_windows(c, now_ms);
-    const uint32_t viewers = MAX(c->viewers[0], c->viewers[1]);
+    const uint32_t viewers = audience_of(c, now_ms);
     /* A refused quality is unlisted, so one that never pauses can't wait for a request. */
     const uint32_t wanted = watched | (viewers > 0 ? fixed : 0);
     const unsigned smallest = extremes_of(c, watched != 0 ? watched : wanted).smallest;

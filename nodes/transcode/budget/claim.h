@@ -51,7 +51,8 @@ void claim_init(struct claim *c, const struct plan *plan, const struct claim_sta
 void claim_see_source(struct claim *c, const struct wire_rendition *source);
 /* True if a quality has got its first viewer. */
 bool claim_see_watch(struct claim *c, const struct wire_watch *watch, uint64_t now_ms);
-/* A refused quality sends its viewers to another one. It stays claimed while they are there. */
+/* A refused quality sends its viewers to another rendition. It stays claimed while the stream has
+ * any. */
 void claim_see_refused(struct claim *c, uint32_t refused, uint64_t now_ms);
 void claim_see_viewers(struct claim *c, uint32_t viewers, uint64_t now_ms);
 /* Updates the scales of the stream and of its node. */

@@ -143,9 +143,11 @@ test('ffmpeg opens every variant, and plays the one that is not refused', async 
 
 test('a refused quality sends its viewers to the smaller one', async () => {
   const viewers = ['72p', '36p'].map((name) => watch(relay, 'large', name, 1));
-  const status = async () => (await away.fetch('/hls/large/72p.m3u8')).status;
+  const status = async (query = '') => (await away.fetch(`/hls/large/72p.m3u8${query}`)).status;
+  const listed = () => masterPlaylist(away, '/hls/large/master.m3u8');
+  await until('a master playlist without 72p', async () => !(await listed()).includes('72p.m3u8'));
+  assert.equal(await status('?_HLS_msn=0'), 404, 'a player that has started gets no grace');
   await until('404 for 72p', async () => (await status()) === 404, 60_000, 500);
-  assert.ok(!(await masterPlaylist(away, '/hls/large/master.m3u8')).includes('72p.m3u8'));
   await moves('large', '36p');
   await viewers[0].leave();
 });

@@ -48,8 +48,16 @@ const PLAN_WITH_BUDGET: Listed = [
   /weir plan --streams .*\.out\.(bits_per_s|disk_bytes|qualities|recording_files)\b.*: was \d.*, is \d/,
 ];
 
+const CORRECTED_COSTS: Listed = [
+  "A batch's further records, claims and the directory cost less than the release assumed.",
+  /weir plan --ladder 0 .*\.out: (lacks|adds) "(Busy cores:|It is reached at) /,
+  /weir plan --ladder 0 .*\.busy_cores\.(total|log|front_nodes): was [\d.]+, is [\d.]+$/,
+  /weir plan --ladder 0 .*\.limits\.(growth|use\.(log_threads|homes|hottest_channel|directory)): /,
+];
+
 const INTENDED_SINCE_04: Listed[] = [
   PLAN_WITH_BUDGET,
+  CORRECTED_COSTS,
   FLUID_FRAMES,
   CHAT_AND_ALERTS,
   REVALIDATED_DESCRIPTION,
@@ -132,6 +140,7 @@ const INTENDED_SINCE_04: Listed[] = [
 
 const INTENDED_SINCE_05: Listed[] = [
   PLAN_WITH_BUDGET,
+  CORRECTED_COSTS,
   FLUID_FRAMES,
   CHAT_AND_ALERTS,
   REVALIDATED_DESCRIPTION,

@@ -264,8 +264,23 @@ static void refused_quality__is_held_while_its_viewers_take_a_smaller_one(void *
     run(600);
     assert_true(w->grant.refused == LARGE && w->grant.held == LARGE && w->changes == 1);
     w->requested = 0;
-    run(60);
+    run(80);
     assert_int_equal(w->grant.held, 0);
+}
+
+static void only_quality_that_is_refused__is_held_while_its_viewers_take_the_source(void **state)
+{
+    (void)state;
+    begin(16000, 1);
+    add(500, SMALL);
+    struct worker *small = add(1, SMALL);
+    run(4);
+    small->requested = 0;
+    for (unsigned i = 0; i < 100; i++) {
+        budget_see_viewers(&small->member, 1);
+        run(4);
+        assert_int_equal(small->grant.held, SMALL);
+    }
 }
 
 static void streams_that_resume_together__get_no_past_on_a_small_node(void **state)
@@ -345,6 +360,8 @@ int main(void)
             worker_that_is_too_slow_on_a_half_used_machine__costs_no_other_one, end),
         cmocka_unit_test_teardown(refused_quality__is_held_while_its_viewers_take_a_smaller_one,
                                   end),
+        cmocka_unit_test_teardown(
+            only_quality_that_is_refused__is_held_while_its_viewers_take_the_source, end),
         cmocka_unit_test_teardown(streams_that_resume_together__get_no_past_on_a_small_node, end),
         cmocka_unit_test_teardown(qualities_that_never_pause__return_for_viewers_of_the_source,
                                   end),
