@@ -19,7 +19,8 @@ struct lanczos {
 void lanczos_close(struct lanczos *l);
 bool lanczos_applies(const AVFrame *from, const AVFrame *to);
 /* The size of `to` never changes. `is_cheap` halves a much larger frame first, and uses a shorter
- * filter, or none for exactly half the size. That saves time, and makes it a little softer. Negative: an error of FFmpeg. */
+ * filter, or none for exactly half the size. That saves time, and makes it a little softer.
+ * Negative: an error of FFmpeg. */
 int lanczos_run(struct lanczos *l, const AVFrame *from, AVFrame *to, bool is_cheap);
 
 #endif

@@ -204,8 +204,8 @@ static bool is_offered(const struct lifecycle_channel *c, const struct lifecycle
 }
 
 /* A bit for each of c->renditions that is paused, and kept from an audience of this size. One that
- * runs costs nothing more, so it stays listed when the audience shrinks. So does the best one, which
- * may stand in for the source. */
+ * runs costs nothing more, so it stays listed when the audience shrinks. So does the best one,
+ * which may stand in for the source. */
 static uint32_t withheld_bits(const struct edge *e, const struct lifecycle_channel *c)
 {
     struct rendition ladder[LIFECYCLE_RENDITIONS_MAX] = {0};

@@ -41,11 +41,11 @@ const CHAT_AND_ALERTS: Listed = [
 
 const PLAN_WITH_BUDGET: Listed = [
   'The estimate is for a new site, whose small audiences share fewer qualities.',
-  /weir plan --streams .*: adds " ?media\.encode_budget = auto"$/,
-  /weir plan --streams .*\.out: (lacks|adds) "(all roles|Busy cores:|It is reached at| \d+ %) /,
-  /weir plan --streams .*\.out: (lacks|adds) "(Nodes|Qualities|Log|Bandwidth|Disks|Files): /,
-  /weir plan --streams .*\.out\.(machines|layout|busy_cores|log|limits)\b.*: was [\d.e-]+, is [\d.e-]+$/,
-  /weir plan --streams .*\.out\.(bits_per_s|disk_bytes|qualities|recording_files)\b.*: was \d.*, is \d/,
+  /plan --streams .*: adds " ?media\.encode_budget = auto"$/,
+  /plan --streams .*\.out: (lacks|adds) "(all roles|Busy cores:|It is reached at| \d+ %) /,
+  /plan --streams .*\.out: (lacks|adds) "(Nodes|Qualities|Log|Bandwidth|Disks|Files): /,
+  /plan --streams .*\.out\.(machines|layout|busy_cores|log|limits)\b.*: was [\d.e-]+, is [\d.e-]+$/,
+  /plan --streams .*\.out\.(bits_per_s|disk_bytes|qualities|recording_files)\b.*: was \d.*, is \d/,
 ];
 
 const CORRECTED_COSTS: Listed = [
