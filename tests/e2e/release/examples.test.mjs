@@ -78,6 +78,10 @@ const BEFORE = [
        ${SITE}/api/admin/site/settings`,
   ],
   [/^weir chat/, 'export WEIR_TOKEN=$TOKEN'],
+  [
+    /^weir proxy/,
+    'export WEIR_SITE_URL=https://live.example.org WEIR_HTTP_TRUSTED_PROXIES=10.0.0.9',
+  ],
   [/^weir trash erase/, 'weir channel delete bob'],
   [/^weir broadcast cut/, goLive('alice_live')],
   [/mara\/captions$/, goLive('mara')],
