@@ -20,7 +20,7 @@ void edge_demand_rendition(struct edge_demand *d, const struct node *node,
                            const struct lifecycle_channel *c, const struct lifecycle_rendition *r);
 void edge_demand_thumbnail(struct edge_demand *d, const struct node *node,
                            const struct lifecycle_channel *c);
-/* For instant mode, whose links request their qualities themselves: reports only the audience. */
+/* Reports only the audience, as for instant mode, whose links request their own qualities. */
 void edge_demand_audience(uint64_t *reported_ns, const struct node *node,
                           const struct lifecycle_channel *c);
 /* True for a rendition that is paused, or has not caught up after a pause. */

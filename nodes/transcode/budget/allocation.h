@@ -20,7 +20,7 @@ enum allocation_use {
     USE_NONE,     /* it is paused, or does not exist */
     USE_RECORDED, /* it can't pause, and nobody watches the stream */
     USE_BETTER,   /* its viewers could take a smaller one */
-    USE_SMALLEST, /* the smallest one with viewers: all slow connections carry it */
+    USE_SMALLEST, /* the smallest one that is claimed: all slow connections carry it */
     USE_COPY,     /* it replaces the source, also in the recording */
 };
 
