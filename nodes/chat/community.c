@@ -129,19 +129,13 @@ static void do_decide(struct conn *c, struct request *r)
     }
 }
 
-static void take_earned(void *ms, const struct chat_state *state)
-{
-    *(int64_t *)ms = state->standing->earned_ms;
-}
-
 static void do_watch(struct conn *c, struct request *r)
 {
     int64_t earned_ms = 0;
     bool watching = conn_sub(c, r->room) != NULL && lifecycle_live(c->chat->views, r->room) != NULL;
-    if (!request_read(c, r,
-                      watching
-                          ? chat_state(c->chat->views, r->room, c->user, take_earned, &earned_ms)
-                          : WEIR_ENOTFOUND)) {
+    int rc =
+        watching ? chat_earned_ms(c->chat->views, r->room, c->user, &earned_ms) : WEIR_ENOTFOUND;
+    if (!request_read(c, r, rc)) {
         return;
     }
     int64_t wait_ms = earned_ms + CHAT_WATCH_MS - env_wall_ms(c->chat->env);

@@ -27,6 +27,22 @@ int chat_state(struct views *views, const char *room, const char *user,
     return rc;
 }
 
+int chat_earned_ms(struct views *views, const char *room, const char *user, int64_t *ret_ms)
+{
+    struct fold_txn *txn = NULL;
+    Weir__ChatStanding *standing = NULL;
+    int rc = chat_read_begin(views, room, &txn);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = view_get(txn, KEY(chat_points, room, user), &standing);
+    if (rc == 0) {
+        *ret_ms = standing->earned_ms;
+    }
+    views_read_end(txn);
+    return rc;
+}
+
 int chat_policy(struct views *views, const char *room, Weir__ChatPolicy **ret_policy)
 {
     struct fold_txn *txn = NULL;

@@ -32,6 +32,8 @@ struct chat_state {
 /* `user` may be "". */
 int chat_state(struct views *views, const char *room, const char *user,
                void (*cb)(void *data, const struct chat_state *state), void *data);
+/* When the user has last earned points by watching; 0: never. It reads only one entry. */
+int chat_earned_ms(struct views *views, const char *room, const char *user, int64_t *ret_ms);
 /* The caller frees it. */
 int chat_policy(struct views *views, const char *room, Weir__ChatPolicy **ret_policy);
 

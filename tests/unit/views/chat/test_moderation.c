@@ -467,6 +467,20 @@ static void vote__counts_once_and_only_in_time(void **state)
     OK(vote("alice", start("poll"), 1, 0));
 }
 
+static void watch__keeps_the_time_of_the_accepted_claim(void **state)
+{
+    int64_t earned_ms = -1;
+    (void)state;
+    assert_int_equal(chat_earned_ms(f.views, "demo", "alice", &earned_ms), 0);
+    assert_int_equal(earned_ms, 0);
+    OK(watch("alice"));
+    const int64_t accepted_ms = f.now_ms;
+    f.now_ms += CHAT_WATCH_MS / 2;
+    assert_int_equal(watch("alice"), VERDICT_RATE);
+    assert_int_equal(chat_earned_ms(f.views, "demo", "alice", &earned_ms), 0);
+    assert_int_equal(earned_ms, accepted_ms);
+}
+
 static void prediction__pays_once(void **state)
 {
     (void)state;
@@ -578,6 +592,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(undo__equals_a_history_without_the_range, setup, teardown),
         cmocka_unit_test_setup_teardown(undo__costs_the_same_in_a_long_history, setup, teardown),
         cmocka_unit_test_setup_teardown(vote__counts_once_and_only_in_time, setup, teardown),
+        cmocka_unit_test_setup_teardown(watch__keeps_the_time_of_the_accepted_claim, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(prediction__pays_once, setup, teardown),
         cmocka_unit_test_setup_teardown(replay__outlasts_the_history_and_follows_moderation, setup,
                                         teardown),
