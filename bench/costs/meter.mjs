@@ -49,6 +49,7 @@ export async function meter(cluster, audience = {}, seconds = SECONDS) {
     log: cpu(cluster.nodes),
     logIo: cpu(cluster.nodes, 'io'),
     homes: cpu(homesOf(cluster)),
+    homesIo: cpu(homesOf(cluster)) - cpu(homesOf(cluster), 'loop'), // all other threads
     others: cpu(othersOf(cluster)),
     all: cpu(undefined),
     workers: cpu(undefined, 'workers'),

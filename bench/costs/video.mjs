@@ -78,6 +78,7 @@ export async function measureVideo(cluster, idle, films) {
   const large = await ofLargeStreams(cluster, small, films.large);
   const mbits = [small.mbit, large.plain.mbit];
   printLine('stream', [small.stream.homes, large.stream.homes], mbits);
+  printCost('stream_io_share', large.stream.homesIo / large.stream.homes, 'x', 2);
   printLine('worker', [small.stream.workers, large.stream.workers], mbits);
   printLine('viewer', [small.viewer, large.plain.cpu], mbits);
   printCost('https_mbit', (large.secure.cpu - large.plain.cpu) / large.secure.mbit, 'us/s');

@@ -78,11 +78,12 @@ function ioThreadsMs(pid) {
 
 function usageOf(node) {
   const [pid, ...workers] = withDescendants(node.process.pid);
-  return { io: ioThreadsMs(pid), node: cpuMs(pid), workers: sum(workers, cpuMs) };
+  const loop = parseInt(fileOfThread(pid, pid, 'schedstat')) / 1e6;
+  return { loop, io: ioThreadsMs(pid), node: cpuMs(pid), workers: sum(workers, cpuMs) };
 }
 
-/** For each node, in ms per second: its `io` threads, the whole `node`, its `workers`, and `all`,
- * which is the sum of the last two. `nodes` may include relays. */
+/** For each node, in ms per second: its front `loop`, its `io` threads, the whole `node`, its
+ * `workers`, and `all`, which is the sum of the last two. `nodes` may include relays. */
 export async function cpuOfNodes(cluster, seconds, nodes = allNodes(cluster)) {
   const sample = (node) => ({ ...usageOf(node), at: performance.now() });
   const before = new Map(nodes.map((node) => [node, sample(node)]));
@@ -90,8 +91,8 @@ export async function cpuOfNodes(cluster, seconds, nodes = allNodes(cluster)) {
   const since = ([node, first]) => {
     const last = sample(node);
     const rate = (part) => (1000 * (last[part] - first[part])) / (last.at - first.at);
-    const [io, whole, workers] = ['io', 'node', 'workers'].map(rate);
-    return [node, { io, node: whole, workers, all: whole + workers }];
+    const [loop, io, whole, workers] = ['loop', 'io', 'node', 'workers'].map(rate);
+    return [node, { loop, io, node: whole, workers, all: whole + workers }];
   };
   return new Map([...before].map(since));
 }

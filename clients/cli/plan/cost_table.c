@@ -47,6 +47,8 @@ const struct plan_cost_row plan_cost_table[COST_COUNT] = {
                                 "records of one quality of a stream"},
     [COST_STREAM] = {"stream", 1610, "us/s", "costs", "one quality of a stream, at three homes"},
     [COST_STREAM_MBIT] = {"stream_mbit", 1530, "us/s", "costs", "more for each Mbit/s"},
+    [COST_STREAM_IO_SHARE] = {"stream_io_share", 0.11, "x", "costs",
+                              "the part of both on other threads than a home's loop"},
     [COST_STREAM_FORWARDED] = {"stream_forwarded", 492, "us/s", "costs",
                                "more if the encoder has reached no home"},
     [COST_LOWER_QUALITY] = {"lower_quality", 0.93, "x", "costs",

@@ -117,7 +117,8 @@ static int parse_line(struct plan_costs *costs, char *line, struct error *err)
         return error_set(err, WEIR_ECONFIG, "expected a line such as '" PREFIX "%s %g %s'",
                          row->name, row->value, row->unit);
     }
-    bool is_share = i == COST_LOG_IO_SHARE || i == COST_LADDER_DECODING || i == COST_LADDER_SHARED;
+    bool is_share = i == COST_LOG_IO_SHARE || i == COST_STREAM_IO_SHARE ||
+                    i == COST_LADDER_DECODING || i == COST_LADDER_SHARED;
     if (is_share && value > 1) {
         return error_set(err, WEIR_ECONFIG, "%s must be from 0 to 1", row->name);
     }

@@ -44,6 +44,7 @@ struct channel {
 /* Of one channel, per second. CPU time is in microseconds. */
 struct work {
     double log, homes, other_fronts, worker, relays;
+    double homes_io; /* the part of `homes` that is not on their loops */
     double records, syncs;
     double node_requests;
     double home_fetches, relay_fetches; /* qualities that leave its homes, and that leave relays */
@@ -111,9 +112,11 @@ static void add_stream(const struct model *m, const struct channel *c, struct wo
 {
     const double *cost = m->cost;
     double lower = c->ladder.offered * c->ladder.encoded;
+    double of_qualities = (1 + lower * cost[COST_LOWER_QUALITY]) * cost[COST_STREAM];
+    double of_bytes = stored_mbit(m, c) * cost[COST_STREAM_MBIT];
     add_video_records(m, (1 + lower) * cost[COST_RENDITION_RECORDS], w);
-    w->homes += (1 + lower * cost[COST_LOWER_QUALITY]) * cost[COST_STREAM];
-    w->homes += stored_mbit(m, c) * cost[COST_STREAM_MBIT];
+    w->homes += of_qualities + of_bytes;
+    w->homes_io += (of_qualities + of_bytes) * cost[COST_STREAM_IO_SHARE];
     if (m->site->backs_up_media) { /* a home sends it each segment once */
         w->homes += (1 + lower) / PLAN_SEGMENT_S * cost[COST_PAGE_REQUEST];
         w->homes += stored_mbit(m, c) * (cost[COST_VIEWER_MBIT] + cost[COST_HTTPS_MBIT]);
@@ -358,6 +361,7 @@ static void add_channels(const struct model *m, struct plan_demand *d)
         struct work w = work_of(m, &c);
         d->log_cores += n * w.log * US;
         d->front_cores += n * (w.homes + w.other_fronts) * US;
+        d->front_io_cores += n * w.homes_io * US;
         d->worker_cores += n * w.worker * US;
         d->encoding_cores += n * c.ladder.cores;
         d->decoded_streams += n * c.ladder.decoded;
@@ -373,7 +377,7 @@ static void add_channels(const struct model *m, struct plan_demand *d)
         d->relay_bits += n * w.relay_fetches * bits;
         if (before == 0) {
             d->hottest_viewers = c.viewers;
-            d->hottest_home_cores = w.homes * US;
+            d->hottest_home_cores = (w.homes - w.homes_io) * US;
         }
         before += n;
     }
@@ -522,7 +526,7 @@ void plan_demand_of(const struct plan_site *site, const struct plan_costs *costs
     d.shard_cores = d.log_cores - io_cores;
     add_command_links(&m, &d);
     add_traffic(&m, &d);
-    double rest = (d.front_cores - d.hottest_home_cores) / layout->fronts;
+    double rest = (d.front_cores - d.front_io_cores - d.hottest_home_cores) / layout->fronts;
     d.hottest_home_cores = rest + d.hottest_home_cores / fmax(1, m.homes - 1);
     *ret_demand = d;
 }

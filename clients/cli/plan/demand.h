@@ -47,14 +47,15 @@ struct plan_layout {
 /* CPU time is in busy cores, traffic in bit/s, and the rest per second. */
 struct plan_demand {
     double log_cores, front_cores, worker_cores, encoding_cores, relay_cores;
-    double shard_cores; /* the part of the log that is not on I/O threads */
+    double shard_cores;    /* the part of the log that is not on I/O threads */
+    double front_io_cores; /* the part of the front nodes that is not on their loops */
     double records, syncs;
     double page_requests, node_requests; /* all of them, and those that a node answers */
     double encoder_bits, stored_bits, viewer_bits, front_bits, relay_bits, log_bits;
     double ladders, decoded_streams;
     double offered_qualities, encoded_qualities; /* without the sources */
     double hottest_viewers;
-    double hottest_home_cores;      /* of one of its homes, after another one is lost */
+    double hottest_home_cores;      /* on the loop of one of its homes, after another is lost */
     double account_fold_cores;      /* on each front node */
     double account_round_s;         /* in which the replicas send one change to all front nodes */
     double pictures, picture_bytes; /* of all users and channels, without copies */

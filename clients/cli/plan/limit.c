@@ -89,7 +89,7 @@ static void measure_use(const struct plan_site *site, const struct plan_costs *c
     use[LIMIT_LOG_SYNCS] = d->syncs / site->syncs / CONFIG_NODES_MAX;
     use[LIMIT_LOG_NETWORK] = d->log_bits / bits / CONFIG_NODES_MAX;
     use[LIMIT_LOG_DISKS] = p.disks.log / (site->disk_tb * 1e12) / CONFIG_NODES_MAX;
-    use[LIMIT_HOMES] = d->front_cores / PLAN_HOMES_MAX;
+    use[LIMIT_HOMES] = (d->front_cores - d->front_io_cores) / PLAN_HOMES_MAX;
     use[LIMIT_FRONT_NODES] = front_machines(&p) / PLAN_FRONTS_MAX;
     use[LIMIT_RELAYS] =
         fmax(d->relay_cores / site->cores, d->relay_bits / bits) / ACCOUNT_RELAYS_MAX;

@@ -49,8 +49,8 @@ const PLAN_WITH_BUDGET: Listed = [
 ];
 
 const CORRECTED_COSTS: Listed = [
-  "A batch's further records, claims and the directory cost less than the release assumed.",
-  /weir plan --ladder 0 .*\.out: (lacks|adds) "(Busy cores:|It is reached at) /,
+  'Further records, claims, the directory and the loops of homes cost less than was assumed.',
+  /weir plan --ladder 0 .*\.out: (lacks|adds) "(Busy cores:|It is reached at| \d+ % .* homes?:?) /,
   /weir plan --ladder 0 .*\.busy_cores\.(total|log|front_nodes): was [\d.]+, is [\d.]+$/,
   /weir plan --ladder 0 .*\.limits\.(growth|use\.(log_threads|homes|hottest_channel|directory)): /,
 ];

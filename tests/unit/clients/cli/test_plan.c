@@ -142,6 +142,7 @@ static void costs__of_a_wrong_file_are_refused_with_the_line(void **state)
         {"viewer 1 ms/s", "f:1: expected a line such as 'costs.viewer "},
         {"viewer", "f:1: expected"},
         {"viewer NaN us/s", "f:1: expected"},
+        {"stream_io_share 2", "f:1: stream_io_share must be from 0 to 1"},
         {"log_io_share 38", "f:1: log_io_share must be from 0 to 1"},
         {"ladder_decoding 2", "f:1: ladder_decoding must be from 0 to 1"},
         {"costs.version 2\nviewer 1", "f:1: this program reads costs of version 1, not '2'"},
@@ -588,6 +589,24 @@ static void limits__are_met_in_the_order_of_their_use(void **state)
     assert_near(limits.growth, 2);
 }
 
+static void limits__of_loops_omit_the_work_of_other_threads(void **state)
+{
+    const struct plan_site site = site_of(100, 0);
+    struct plan_costs costs = only(COST_STREAM, 1000);
+    struct plan_limits all, of_loop;
+    (void)state;
+    costs.of[COST_STREAM_MBIT] = 500;
+    const double busy_cores = demand_of(site, costs, 3).front_cores;
+    plan_limits_of(&site, &costs, &all);
+    assert_true(all.use[LIMIT_HOTTEST_CHANNEL] > 0);
+
+    costs.of[COST_STREAM_IO_SHARE] = 0.25;
+    plan_limits_of(&site, &costs, &of_loop);
+    assert_near(of_loop.use[LIMIT_HOTTEST_CHANNEL], 0.75 * all.use[LIMIT_HOTTEST_CHANNEL]);
+    assert_near(of_loop.use[LIMIT_HOMES], 0.75 * all.use[LIMIT_HOMES]);
+    assert_near(demand_of(site, costs, 3).front_cores, busy_cores);
+}
+
 static void limits__include_searches_and_the_backup(void **state)
 {
     struct plan_site site = site_of(300, 360000);
@@ -681,6 +700,7 @@ int main(void)
         cmocka_unit_test(plan__carries_its_demand_on_the_given_machines_at_every_size),
         cmocka_unit_test(plan__puts_no_more_nodes_on_a_machine_than_it_can_run),
         cmocka_unit_test(limits__are_met_in_the_order_of_their_use),
+        cmocka_unit_test(limits__of_loops_omit_the_work_of_other_threads),
         cmocka_unit_test(limits__include_searches_and_the_backup),
         cmocka_unit_test(limits__leave_room_for_the_site_that_weir_is_designed_for),
     };
