@@ -28,7 +28,7 @@ static void put_names(const struct live_set *set, bool has_ended, struct bytes *
 }
 
 /* Without the set, the window is empty. After a 503, a relay would avoid this node. */
-static void render(const struct live_set *set, struct bytes *out)
+static void render(const struct live_set *set, bool is_incomplete, struct bytes *out)
 {
     if (set == NULL) {
         bytes_printf(out, "{\"window_ms\":0,\"began\":[],\"ended\":[]}");
@@ -38,7 +38,7 @@ static void render(const struct live_set *set, struct bytes *out)
     put_names(set, false, out);
     bytes_printf(out, "],\"ended\":[");
     put_names(set, true, out);
-    bytes_printf(out, "]}");
+    bytes_printf(out, "]%s}", is_incomplete ? ",\"incomplete\":true" : "");
 }
 
 void edge_api_stream_changes(const struct endpoint_call *call)
@@ -46,16 +46,17 @@ void edge_api_stream_changes(const struct endpoint_call *call)
     struct edge *e = call->role;
     const struct node_directory *d = e->node->live_channels;
     const struct live_set *set = NULL;
+    const bool is_incomplete = directory_lacks_channels(d);
     char state[EDGE_STATE_MAX] = "unknown";
     if (directory_is_filled(d) || directory_has_live_copy(d)) {
         set = directory_live_set(d);
-        (void)snprintf(state, sizeof(state), "%" PRIu64, set->version);
+        (void)snprintf(state, sizeof(state), "%" PRIu64 " %d", set->version, is_incomplete);
     }
     struct http_body *body = edge_kept_find(&e->kept, NAME, state);
     if (body == NULL) {
         struct bytes out;
         bytes_init(&out, TEXT_MAX);
-        render(set, &out);
+        render(set, is_incomplete, &out);
         body = edge_rendered(call->ex, 0, NAME, &out);
         if (body == NULL) {
             return;

@@ -166,7 +166,8 @@ static void directory__keeps_old_entries_until_a_new_source_is_read(void **state
 static void assert_lists_become(bool is_incomplete)
 {
     static const char *const paths[] = {"/api/streams", "/api/streams?limit=5",
-                                        "/api/streams?spread=1", "/api/categories"};
+                                        "/api/streams?spread=1", "/api/categories",
+                                        "/api/streams/changes"};
     const uint64_t hang_ns = env_now_ns(node.env) + 120 * (uint64_t)EDGE_STREAMS_NS;
     while (has(get(paths[0], 200), "incomplete") != is_incomplete) {
         assert_true(env_now_ns(node.env) < hang_ns);
