@@ -23,7 +23,8 @@
 #define PRIVATE_HEADER    "Cache-Control: private, no-store\r\n"
 #define TEXT_ANSWER_MAX   2048
 #define BUDGET_WAIT_MAX_S 600
-#define PIECE             16384 /* of a reply with a file: sent by copying */
+#define PIECE             16384  /* of a reply with a file: sent by copying */
+#define LONG_PIECE        131072 /* of a body that is too long for a file */
 
 struct http_exchange *exchange_new(struct http_conn *conn, const void *head, size_t n,
                                    int *ret_status, const char **ret_why)
@@ -361,6 +362,12 @@ static bool send_from_file(struct http_reply *reply, struct http_conn *conn, str
     return true;
 }
 
+/* A socket with a fast reader takes megabytes in one write, while all other connections wait. */
+static bool is_too_long_for_one_write(const struct http_reply *reply)
+{
+    return reply->body->len > HTTP_FILE_MAX;
+}
+
 /* What does not fit the socket follows in the ordinary way, piece by piece: each waits until there
  * is room again. The last one, which may be empty, ends the reply. */
 static void send_pieces(struct env_send *send, int status)
@@ -375,9 +382,15 @@ static void send_pieces(struct env_send *send, int status)
     }
     iov[0].iov_len = reply->head_len;
     reply->head_len = 0;
-    bool more = send_from_file(reply, conn, &iov[0]) && reply->len > PIECE;
+    size_t piece = reply->len;
+    if (is_too_long_for_one_write(reply)) {
+        piece = LONG_PIECE;
+    } else if (send_from_file(reply, conn, &iov[0])) {
+        piece = PIECE;
+    }
+    const bool more = reply->len > piece;
     iov[1] = (struct iovec){.iov_base = reply->body->data + reply->from,
-                            .iov_len = more ? PIECE : reply->len};
+                            .iov_len = more ? piece : reply->len};
     reply->from += iov[1].iov_len;
     reply->len -= iov[1].iov_len;
     conn->unsent = reply->len;
@@ -399,7 +412,8 @@ void reply_send(struct http_reply *reply, struct env_stream *stream, struct http
         conn->uncounted += reply->head_len + (reply->body != NULL ? reply->len : 0);
         memory_hold_reply(conn, reply);
     }
-    if (conn != NULL && !conn->secure && reply->body != NULL && reply->len >= HTTP_FILE_MIN) {
+    if (conn != NULL && reply->body != NULL && reply->len >= HTTP_FILE_MIN &&
+        (!conn->secure || is_too_long_for_one_write(reply))) {
         send_pieces(&reply->send, 0);
         return;
     }

@@ -6,8 +6,7 @@
 
 #include "base/system/memory.h"
 
-#define FILES_BYTES_MAX (128u << 20)
-#define BODY_MAX        (FILES_BYTES_MAX / 8)
+#define FILES_BYTES_MAX (8 * HTTP_FILE_MAX)
 #define SENDS_MIN       3 /* making the file costs as much as sending it once */
 
 struct http_file {
@@ -68,7 +67,7 @@ int http_file_take(struct lru *files, struct http_body *body, size_t *ret_from)
     while (root->whole != NULL) {
         root = root->whole;
     }
-    if (root->len > BODY_MAX || (root->file == NULL && ++root->n_sent < SENDS_MIN)) {
+    if (root->len > HTTP_FILE_MAX || (root->file == NULL && ++root->n_sent < SENDS_MIN)) {
         return -1;
     }
     struct http_file *file = root->file != NULL ? root->file : make(files, root);

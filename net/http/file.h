@@ -7,6 +7,7 @@
 #include "net/http.h"
 
 #define HTTP_FILE_MIN 65536 /* bytes; below it, copying is cheaper */
+#define HTTP_FILE_MAX (16u << 20)
 
 struct http_file;
 void http_files_init(struct lru *files);
