@@ -1,6 +1,8 @@
 /* Gzip (RFC 1952) of complete bodies, and of bodies that grow at their end: pieces are compressed
  * once and joined. A piece ends with a full flush, so that it refers to nothing before it and ends
  * at a byte boundary. The only file that uses zlib. */
+#include "net/http/gzip.h"
+
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -107,28 +109,48 @@ int http_gzip_piece(const void *data, size_t n, struct http_gzip_piece *ret)
     return 0;
 }
 
-struct http_body *http_gzip_join(const struct http_gzip_piece *pieces, unsigned n)
+void http_gzip_begin(struct http_gzip_joint *joint, size_t expected)
 {
-    size_t len = HEAD_SIZE, size = 0;
-    uLong crc = crc32(0, NULL, 0);
-    for (unsigned i = 0; i < n; i++) {
-        len += pieces[i].len;
-    }
-    uint8_t *out = malloc(len + TAIL_SIZE);
-    if (out == NULL) {
+    uint8_t head[HEAD_SIZE];
+    *joint = (struct http_gzip_joint){.crc32 = (uint32_t)crc32(0, NULL, 0)};
+    bytes_init(&joint->out, UINT32_MAX);
+    bytes_expect(&joint->out, HEAD_SIZE + expected + TAIL_SIZE);
+    put_head(head);
+    bytes_put(&joint->out, head, sizeof(head));
+}
+
+void http_gzip_append(struct http_gzip_joint *joint, const struct http_gzip_piece *piece)
+{
+    bytes_put(&joint->out, piece->data, piece->len);
+    joint->crc32 = (uint32_t)crc32_combine(joint->crc32, piece->crc32, (z_off_t)piece->n);
+    joint->n += piece->n;
+}
+
+struct http_body *http_gzip_end(struct http_gzip_joint *joint)
+{
+    uint8_t tail[TAIL_SIZE] = {3, 0}; /* an empty last block, with fixed codes */
+    store_le32(tail + 2, joint->crc32);
+    store_le32(tail + 6, (uint32_t)joint->n);
+    bytes_put(&joint->out, tail, sizeof(tail));
+    if (bytes_error(&joint->out) != 0) {
+        bytes_close(&joint->out);
         return NULL;
     }
-    put_head(out);
-    len = HEAD_SIZE;
+    struct http_body *body = http_body_new(joint->out.data, joint->out.len); /* owns the memory */
+    bytes_init(&joint->out, 0);
+    return body;
+}
+
+struct http_body *http_gzip_join(const struct http_gzip_piece *pieces, unsigned n)
+{
+    struct http_gzip_joint joint;
+    size_t len = 0;
     for (unsigned i = 0; i < n; i++) {
-        memcpy(out + len, pieces[i].data, pieces[i].len);
         len += pieces[i].len;
-        size += pieces[i].n;
-        crc = crc32_combine(crc, pieces[i].crc32, (z_off_t)pieces[i].n);
     }
-    static const uint8_t last_block[2] = {3, 0}; /* empty, with fixed codes */
-    memcpy(out + len, last_block, sizeof(last_block));
-    store_le32(out + len + 2, (uint32_t)crc);
-    store_le32(out + len + 6, (uint32_t)size);
-    return http_body_new(out, len + TAIL_SIZE);
+    http_gzip_begin(&joint, len);
+    for (unsigned i = 0; i < n; i++) {
+        http_gzip_append(&joint, &pieces[i]);
+    }
+    return http_gzip_end(&joint);
 }

@@ -1,5 +1,6 @@
 #include "nodes/api/list.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,15 +17,20 @@
 #define ITEM_BYTES  512 /* a larger one counts as several */
 #define LISTS_MAX   64  /* being made */
 #define BYTES_MAX   (256u << 20)
-#define PIECE_BYTES 16384 /* compressed at once */
+#define COPY_ITEMS  4 /* a copied block counts as so many */
+/* After a shared list, the next one waits so long for each MiB. More requests then share it, and
+ * fewer lists are in memory while they are sent. */
+#define REST_US_PER_MIB 20000
 
 /* `next` must not reveal an item that the list hides, so such a cursor is sealed. */
 #define SEALED_MARK   '.'
 #define SEALED_MEMBER "list_after"
 
 struct shared_answer {
-    struct http_body *body; /* NULL: none yet */
+    struct http_body *body;    /* NULL: none yet */
+    struct list_blocks blocks; /* of `body` */
     uint64_t version;
+    uint64_t rest_end_ns;
     struct api_list *maker; /* of the next one; NULL: none */
     struct list waiting;    /* for it */
 };
@@ -36,6 +42,7 @@ struct api_lists {
     struct list next_large; /* those that wait for it */
     struct view_listener listener;
     uint64_t version; /* grows when a channel changes */
+    uint64_t resets;  /* of the view, when a list was last requested */
     struct shared_answer shared;
 };
 
@@ -50,8 +57,18 @@ bool api_list_spend(struct api_list *l, unsigned n)
     return l->left == 0;
 }
 
+/* True: the item belongs to the next block of the list before. */
+static bool ends_block(struct api_list *l, const char *cursor)
+{
+    l->is_at_block_end = l->until != NULL && list_blocks_compare(&l->blocks, cursor, l->until) > 0;
+    return l->is_at_block_end;
+}
+
 int api_list_skip(struct api_list *l, const char *cursor)
 {
+    if (ends_block(l, cursor)) {
+        return 1;
+    }
     (void)snprintf(l->cursor, sizeof(l->cursor), "%s", cursor);
     /* Nodes before 0.4 can't read a sealed cursor. */
     if (++l->n_skipped >= API_SKIPS_MAX && l->limit != 0 &&
@@ -64,6 +81,10 @@ int api_list_skip(struct api_list *l, const char *cursor)
 
 int api_list_add(struct api_list *l, json_t *item, const char *cursor)
 {
+    if (ends_block(l, cursor)) {
+        json_decref(item);
+        return 1;
+    }
     if (l->limit != 0 && l->n == l->limit) {
         json_decref(item);
         l->more = true;
@@ -107,25 +128,121 @@ static void send_body(struct api_list *l, struct http_body *body)
     }
 }
 
-/* --- Making it --- */
+/* --- The shared list --- */
 
-/* Compresses the new bytes ahead of the end. Out of memory, the answer stays uncompressed. */
-static void list_pack(struct api_list *l, size_t least)
+static struct list_place place_of(const struct api_list *l)
 {
-    size_t n = l->out.len - l->packed;
-    if (!l->shared || n < least || bytes_error(&l->out) != 0) {
-        return;
+    struct list_place place = {.n_items = l->n, .at = l->out.len};
+    const bool fits = str_copy(place.after, sizeof(place.after), l->cursor);
+    assert(fits);
+    return place;
+}
+
+/* 1: the slice is over; 0: the next block must be read. */
+static int copy_unchanged_blocks(struct api_list *l)
+{
+    const struct shared_answer *shared = shared_answer_of(l);
+    while (list_blocks_can_copy(&shared->blocks, l->old_block, l->n)) {
+        int rc = list_blocks_copy(&l->blocks, &l->out, &shared->blocks, shared->body, l->old_block);
+        if (rc != 0) {
+            return rc;
+        }
+        const struct list_place *end = &l->blocks.all[l->blocks.n - 1].end;
+        memcpy(l->cursor, end->after, sizeof(end->after));
+        l->n = end->n_items;
+        l->old_block++;
+        if (api_list_spend(l, COPY_ITEMS)) {
+            return 1;
+        }
     }
-    struct http_gzip_piece *grown = realloc(l->pieces, (l->n_pieces + 1) * sizeof(*grown));
-    if (grown == NULL) {
-        return;
+    return 0;
+}
+
+/* As a step function. */
+static int read_block(struct api_list *l)
+{
+    const struct list_blocks *old = &shared_answer_of(l)->blocks;
+    const bool has_end = !old->have_all_changed && l->old_block + 1 < old->n;
+    l->until = has_end ? old->all[l->old_block].end.after : NULL;
+    l->is_at_block_end = false;
+    int rc = l->step(l);
+    if (rc <= 0 || bytes_error(&l->out) != 0) {
+        return rc < 0 ? rc : bytes_error(&l->out);
     }
-    l->pieces = grown;
-    if (http_gzip_piece(l->out.data + l->packed, n, &grown[l->n_pieces]) == 0) {
-        l->n_pieces++;
-        l->packed += n;
+    if (l->is_at_block_end) {
+        (void)snprintf(l->cursor, sizeof(l->cursor), "%s", l->until);
+        l->old_block++;
+    }
+    const struct list_place place = place_of(l);
+    rc = l->is_at_block_end ? list_blocks_flush(&l->blocks, &l->out, &place)
+                            : list_blocks_advance(&l->blocks, &l->out, &place);
+    return rc != 0 ? rc : 1;
+}
+
+static int shared_step(struct api_list *l)
+{
+    const int rc = l->is_at_block_end ? copy_unchanged_blocks(l) : 0;
+    return rc != 0 ? rc : read_block(l);
+}
+
+/* False: the request is answered. */
+static bool begin_shared(struct api_list *l)
+{
+    const struct shared_answer *shared = shared_answer_of(l);
+    const uint64_t now_ns = env_now_ns(l->req->node->env);
+    if (now_ns < shared->rest_end_ns && !api_sleep(l->req, (shared->rest_end_ns - now_ns) / 1000)) {
+        return false;
+    }
+    l->version = l->req->api->lists->version;
+    size_t gzip_expected = 0;
+    if (shared->body != NULL) { /* a buffer that grows can be copied at once */
+        bytes_expect(&l->out, shared->body->len + shared->body->len / 8);
+        gzip_expected = shared->body->gzip->len + shared->body->gzip->len / 8;
+    }
+    list_blocks_begin(&l->blocks, l->views, gzip_expected);
+    return true;
+}
+
+/* `body` has the text that was in `out`. */
+static int share(struct api_list *l, struct http_body *body)
+{
+    struct shared_answer *shared = shared_answer_of(l);
+    int rc = list_blocks_finish(&l->blocks, body);
+    if (rc != 0) {
+        return rc;
+    }
+    http_body_unref(shared->body);
+    list_blocks_close(&shared->blocks);
+    shared->body = http_body_ref(body);
+    shared->blocks = l->blocks;
+    shared->version = l->version;
+    shared->rest_end_ns =
+        env_now_ns(l->req->node->env) + (uint64_t)(body->len >> 20) * REST_US_PER_MIB * 1000;
+    l->blocks = (struct list_blocks){0};
+    l->cursor[0] = '\0';
+    return 0;
+}
+
+static void note_change(struct api_lists *lists, const char *channel)
+{
+    struct api_list *maker = lists->shared.maker;
+    lists->version++;
+    list_blocks_note_change(&lists->shared.blocks, channel);
+    if (maker != NULL) {
+        list_blocks_note_early_change(&maker->blocks, maker->cursor, channel);
     }
 }
+
+static void note_change_of_all(struct api_lists *lists)
+{
+    lists->version++;
+    lists->shared.blocks.have_all_changed = true;
+    if (lists->shared.maker != NULL) {
+        lists->shared.maker->blocks.have_all_changed = true;
+    }
+}
+
+/* --- Making it --- */
 
 /* The tag of a large body would otherwise be computed at once, while video waits. */
 static void list_sum(struct api_list *l)
@@ -149,7 +266,7 @@ static void put_next(struct api_list *l)
     }
 }
 
-static void close_text(struct api_list *l)
+static int close_text(struct api_list *l)
 {
     if (l->bracket != 0) {
         bytes_put_u8(&l->out, l->bracket == '{' ? '}' : ']');
@@ -165,15 +282,20 @@ static void close_text(struct api_list *l)
         bytes_printf(&l->out, ",\"incomplete\":true");
     }
     bytes_put_u8(&l->out, '}');
-    list_pack(l, 1);
+    if (bytes_error(&l->out) != 0) {
+        return bytes_error(&l->out);
+    }
     list_sum(l);
+    if (!l->shared) {
+        return 0;
+    }
+    const struct list_place end = place_of(l);
+    return list_blocks_flush(&l->blocks, &l->out, &end);
 }
 
 static void finish(struct api_list *l)
 {
-    struct shared_answer *shared = shared_answer_of(l);
-    close_text(l);
-    if (!api_check(l->req, bytes_error(&l->out), l->what)) {
+    if (!api_check(l->req, close_text(l), l->what)) {
         return;
     }
     struct http_body *body = http_body_new(l->out.data, l->out.len); /* owns the memory */
@@ -185,15 +307,9 @@ static void finish(struct api_list *l)
     if (body->len > API_LARGE_LIST_BYTES) {
         body->tag = (uint64_t)body->len << 32 | l->crc;
     }
-    if (l->n_pieces > 0 && l->packed == body->len) {
-        http_body_set_gzip(body, http_gzip_join(l->pieces, l->n_pieces));
+    if (!l->shared || api_check(l->req, share(l, body), l->what)) {
+        send_body(l, body);
     }
-    if (l->shared) {
-        http_body_unref(shared->body);
-        shared->body = http_body_ref(body);
-        shared->version = l->version;
-    }
-    send_body(l, body);
     http_body_unref(body);
 }
 
@@ -225,7 +341,7 @@ static bool make_slice(struct api_list *l)
         return false;
     }
     l->left = SLICE_ITEMS;
-    const int rc = l->step(l);
+    const int rc = l->shared ? shared_step(l) : l->step(l);
     if (!api_check(req, rc, l->what)) {
         return false;
     }
@@ -233,7 +349,6 @@ static bool make_slice(struct api_list *l)
         finish(l);
         return false;
     }
-    list_pack(l, PIECE_BYTES);
     list_sum(l);
     api_charge(req, begin_ns);
     return true;
@@ -277,10 +392,7 @@ static void release_list(void *list)
         pass_turn(l->req->api->lists);
     }
     bytes_close(&l->out);
-    for (unsigned i = 0; i < l->n_pieces; i++) {
-        free(l->pieces[i].data);
-    }
-    free(l->pieces);
+    list_blocks_close(&l->blocks);
     list_init(&waiting);
     if (shared->maker == l) {
         shared->maker = NULL;
@@ -311,7 +423,13 @@ bool api_begin_slices(struct api_request *req)
  * it. */
 static bool must_make_shared(struct api_list *l)
 {
-    struct shared_answer *shared = shared_answer_of(l);
+    struct api_lists *lists = l->req->api->lists;
+    struct shared_answer *shared = &lists->shared;
+    if (lists->resets != views_resets(l->views, VIEW_ACCOUNTS)) {
+        lists->resets = views_resets(l->views, VIEW_ACCOUNTS);
+        note_change_of_all(lists);
+        l->version = lists->version;
+    }
     for (;;) {
         if (shared->body != NULL && shared->version >= l->version) {
             send_body(l, shared->body);
@@ -340,9 +458,8 @@ void api_list_send(struct api_list *l)
     }
     if (l->shared) {
         shared_answer_of(l)->maker = l;
-        l->version = req->api->lists->version;
     }
-    if (api_own(req, l, release_list) == NULL) {
+    if (api_own(req, l, release_list) == NULL || (l->shared && !begin_shared(l))) {
         return;
     }
     bytes_printf(&l->out, "{\"%s\":%s", l->what, (const char[]){l->bracket, '\0'});
@@ -407,19 +524,23 @@ struct api_list *api_list_new_paged(struct api_request *req, const char *what, a
 
 static void on_skipped(void *data, enum view_topic topic, uint32_t partition)
 {
-    struct api_lists *lists = data;
     (void)topic;
     (void)partition;
-    lists->version++;
+    note_change_of_all(data);
 }
 
 static void on_accounts(void *data, const struct view_event *event)
 {
     struct api_lists *lists = data;
     const struct account_outcome *outcome = event->outcome;
-    if (event->verdict == VERDICT_OK && outcome != NULL &&
-        (outcome->channel != NULL || outcome->standing_changed)) {
-        lists->version++;
+    if (event->verdict != VERDICT_OK || outcome == NULL) {
+        return;
+    }
+    /* The standing of a user or of the site can hide any channel. */
+    if (outcome->standing_changed && (outcome->channel == NULL || outcome->user != NULL)) {
+        note_change_of_all(lists);
+    } else if (outcome->channel != NULL) {
+        note_change(lists, outcome->channel);
     }
 }
 
@@ -443,6 +564,7 @@ void api_lists_free(struct api_lists *lists)
     if (lists != NULL) {
         views_unlisten(&lists->listener);
         http_body_unref(lists->shared.body);
+        list_blocks_close(&lists->shared.blocks);
         free(lists);
     }
 }

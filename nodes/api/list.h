@@ -7,6 +7,7 @@
 #ifndef NODES_API_LIST_H
 #define NODES_API_LIST_H
 
+#include "nodes/api/list_blocks.h"
 #include "nodes/api/request.h"
 
 #define API_PAGE_MAX   1000
@@ -53,14 +54,17 @@ struct api_list {
     uint64_t version;
     unsigned left; /* items in this slice */
     bool more, shared, is_long;
-    bool is_cut;                    /* `cursor` is that of a skipped item */
-    char listed[API_CURSOR_MAX];    /* the cursor of the last item that was added */
-    struct http_gzip_piece *pieces; /* of `out`, if it is shared */
-    unsigned n_pieces;
-    size_t packed;
-    uint32_t crc; /* of the first `summed` bytes of `out` */
+    bool is_cut;                 /* `cursor` is that of a skipped item */
+    char listed[API_CURSOR_MAX]; /* the cursor of the last item that was added */
+    uint32_t crc;                /* of the first `summed` bytes of `out` */
     size_t summed;
     struct list link;
+
+    /* Internals of the shared list */
+    struct list_blocks blocks; /* of `out` */
+    size_t old_block;          /* of the list before: it is copied or read next */
+    const char *until;         /* the last cursor of that block; NULL: read to the end */
+    bool is_at_block_end;
 };
 
 /* A list in the request's memory. The caller may set its position, and then sends it. NULL: the
@@ -82,7 +86,9 @@ int api_list_skip(struct api_list *list, const char *cursor);
 /* Counts work that added no item. True: the slice is over. */
 bool api_list_spend(struct api_list *list, unsigned n);
 
-/* One list may be `shared`: it is public, and is made once for each state of the channels. */
+/* One list may be `shared`: it is public, and is made once for each state of the channels. Its
+ * cursors are the channels, in the view's order. An item may depend only on what `accounts` has
+ * about its channel, and on the standing of users and of the site (list_blocks.h). */
 struct api_lists;
 int api_lists_new(struct api *api, struct api_lists **ret_lists, struct error *err);
 void api_lists_free(struct api_lists *lists); /* may be NULL */

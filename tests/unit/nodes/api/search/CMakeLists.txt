@@ -18,6 +18,11 @@ foreach(name search search_resume)
     PKGS jansson libuv sqlite3
     LIBS ${failing_wraps})
 endforeach()
+weir_test(channel_list
+  SOURCES test_channel_list.c served.c failing.c ../../../views/lifecycle/lifecycle_feed.c
+  DEPS nodes/api nodes/shared nodes/homes views net store media clients/log proto log config base
+  PKGS jansson libuv sqlite3
+  LIBS ${failing_wraps} -Wl,--wrap=watch_channel_is_public)
 weir_test(search_allocations SOURCES test_search_allocations.c indexed.c failing.c
   DEPS nodes/api nodes/shared views net store media clients/log proto log config base
   PKGS jansson libuv sqlite3
