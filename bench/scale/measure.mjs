@@ -10,7 +10,7 @@ import { measureLibrary } from './library.mjs';
 import { lowRate } from './low_rate.mjs';
 import { planError } from './plan_error.mjs';
 import { measureRelayed } from './relayed.mjs';
-import { measureSearch } from './search.mjs';
+import { measureSearch, SEARCH_LINES } from './search.mjs';
 import { measureSize, planOfLoad } from './sizes.mjs';
 
 const LARGEST = 64; // only its idle CPU time is measured
@@ -26,11 +26,16 @@ const { values, positionals } = readArguments(OPTIONS, USAGE);
 const effort = values.quick
   ? { idleSeconds: 3, loadSeconds: 6, checked: [3, 6, 24] }
   : { idleSeconds: 6, loadSeconds: 20, checked: [3, 12, 24] };
+const wanted = positionals.map((name) => name.replace(/^scale\./, ''));
 const measured = new Map();
 let search, library;
 
-function searchFigures() {
-  search ??= measureSearch({ quick: values.quick });
+/** The first of these lines prints all wanted ones. */
+function searchLines() {
+  search ??= measureSearch({
+    quick: values.quick,
+    lines: wanted.length > 0 ? wanted : SEARCH_LINES,
+  });
   return search;
 }
 
@@ -86,18 +91,7 @@ const LINES = {
     const ratio = await audienceRatio({ seconds: values.quick ? 15 : 60, isProtected: true });
     print('scale.protected_audience_ratio', ratio, 'x', 2);
   },
-  async search_ms() {
-    print('scale.search_ms', (await searchFigures()).slowestMs, 'ms', 1);
-  },
-  async start_ratio() {
-    print('scale.start_ratio', (await searchFigures()).startRatio, 'x', 2);
-  },
-  async channel_list_ms() {
-    print('scale.channel_list_ms', (await searchFigures()).wholeListMs, 'ms');
-  },
-  async channel_list_delay_ms() {
-    print('scale.channel_list_delay_ms', (await searchFigures()).delayMs, 'ms', 1);
-  },
+  ...Object.fromEntries(SEARCH_LINES.map((name) => [name, searchLines])),
   async library_ms() {
     print('scale.library_ms', (await libraryFigures()).slowestMs, 'ms', 1);
   },
@@ -112,5 +106,4 @@ const LINES = {
   },
 };
 
-const wanted = positionals.map((name) => name.replace(/^scale\./, ''));
 await runParts({ all: Object.keys(LINES), wanted, usage: USAGE }, (name) => LINES[name]());

@@ -1,5 +1,6 @@
 // One node with 50,000 channels, and then with 500,000: its restarts, searches and lists.
 import { readFileSync } from 'node:fs';
+import { createInterface } from 'node:readline';
 import { Cluster, sleep, until } from '../../tests/e2e/lib/cluster.mjs';
 import { liveReady } from '../../tests/e2e/lib/hls.mjs';
 import { film, percentile, print, range, sendFilm, start, stops, sum } from '../lib/run.mjs';
@@ -136,11 +137,18 @@ function startVisitor(node, path, i) {
   const curl = ['curl', '-s', '-o', '/dev/null', '--interface', `127.0.0.${10 + i}`];
   const request = ['-H', `Accept-Encoding: ${coding}`, `${node.http}${path}&n=[1-1000000]`];
   const stdio = ['ignore', 'ignore', 'pipe'];
-  const report = ['-w', '%{stderr}%{http_code}\n', '--rate', '50/s'];
+  const report = ['-w', '%{stderr}%{http_code} %{exitcode}\n', '--rate', '50/s'];
   const visitor = start('nice', ['-n', '19', ...curl, ...report, ...request], { stdio });
-  visitor.lists = 0;
-  visitor.stderr.on('data', (lines) => (visitor.lists += String(lines).split('200').length - 1));
+  visitor.lists = visitor.broken = 0;
+  createInterface({ input: visitor.stderr }).on('line', (line) => {
+    if (line === '200 0') visitor.lists++;
+    else if (line.startsWith('200 ')) visitor.broken++;
+  });
   return visitor;
+}
+
+function retitle(cluster, i) {
+  return cluster.admin('POST', `/api/channels/${someName(1)}`, { title: `${i}` });
 }
 
 /** Resolves with the times of a step that is repeated until `isOver`. */
@@ -177,16 +185,16 @@ async function delaysBeside(cluster, name, { path, changes, isMade }, seconds) {
     if (passedMs() > WAIT_MS) throw new Error(`no visitor has got ${path}`);
     return passedMs() >= seconds * 1000 && (!path || nLists() > 0);
   };
-  const retitle = (i) => cluster.admin('POST', `/api/channels/${someName(1)}`, { title: `${i}` });
   let mib = 0;
   const [video, searches] = await Promise.all([
     repeat(isOver, PROBE_PAUSE_MS, () => loadVideo(node, channelName(0))),
     repeat(isOver, PROBE_PAUSE_MS, (i) => node.json(search(someName(i)))),
-    repeat(isOver, CHANGE_PAUSE_MS, (i) => changes && retitle(i)),
+    repeat(isOver, CHANGE_PAUSE_MS, (i) => changes && retitle(cluster, i)),
     repeat(isOver, PROBE_PAUSE_MS, () => (mib = Math.max(mib, memoryMib(node)))),
   ]);
   const line = `scale.channel_list.${name}`;
-  print(`${line}.loop`, (100 * (frontMs(node) - cpuBefore)) / passedMs(), '%');
+  const tookMs = passedMs();
+  print(`${line}.loop`, (100 * (frontMs(node) - cpuBefore)) / tookMs, '%');
   for (const visitor of visitors) visitor.kill();
   await Promise.all(visitors.map(({ exited }) => exited));
   for (const [probe, times] of Object.entries({ video, search: searches })) {
@@ -196,10 +204,16 @@ async function delaysBeside(cluster, name, { path, changes, isMade }, seconds) {
   }
   print(`${line}.memory`, mib, 'MiB');
   print(`${line}.lists`, nLists(), 'complete');
+  print(
+    `${line}.broken`,
+    sum(visitors, ({ broken }) => broken),
+    'lists',
+  );
+  print(`${line}.duration`, tookMs / 1000, 's');
   return [percentile(video, 99), percentile(searches, 99)];
 }
 
-/** While channels change, each list must be made anew. One with `language` is never shared. */
+/** While channels change, each list is a new one. One with `language` is never shared. */
 const LIST_LOADS = {
   unchanged: { path: '/api/channels?', isMade: true },
   changing: { path: '/api/channels?', changes: true },
@@ -223,31 +237,64 @@ export async function listDelayMs(cluster, seconds) {
   return Math.max(...added);
 }
 
-const isWhole = (answer) => answer.channels.length === MANY;
+/** Resolves with the time of a list that the node has ready. */
+export async function wholeListMs(cluster, nChannels, rounds) {
+  const [node] = cluster.nodes;
+  const whole = [() => '/api/channels', (answer) => answer.channels.length === nChannels];
+  print('scale.channel_list.first', await requestMs(node, whole, 1), 'ms');
+  await until('the budget of this address', () => node.get(list({})), WAIT_MS, 500);
+  const readyMs = await requestMs(node, whole, rounds);
+  await retitle(cluster, 'Another title');
+  print('scale.channel_list.after_change', await requestMs(node, whole, 1), 'ms');
+  return readyMs;
+}
 
-export async function measureSearch({ quick }) {
-  const [starts, requests] = quick ? [3, 15] : [7, 101];
+// --- The lines ---
+
+async function slowestSearchMs(node, rounds) {
+  const times = [];
+  for (const [name, kind] of Object.entries(KINDS)) {
+    times.push(await requestMs(node, kind, rounds));
+    print(`scale.search.${name}`, times.at(-1), 'ms', 1);
+  }
+  return Math.max(...times);
+}
+
+async function growWithRestarts(cluster, rounds) {
+  const [node] = cluster.nodes;
+  await grow(cluster, 0, FEW);
+  const fewMs = await startMs(node, rounds);
+  print(`scale.start.channels_${FEW}`, fewMs, 'ms');
+  await grow(cluster, FEW, MANY);
+  const manyMs = await startMs(node, rounds);
+  print(`scale.start.channels_${MANY}`, manyMs, 'ms');
+  print('scale.start_ratio', manyMs / fewMs, 'x', 2);
+  await idle(node);
+}
+
+export const SEARCH_LINES = [
+  'start_ratio',
+  'search_ms',
+  'channel_list_ms',
+  'channel_list_delay_ms',
+];
+
+/** Prints each of `lines` as soon as it is measured. They share one node. */
+export async function measureSearch({ quick, lines }) {
+  const [rounds, requests] = quick ? [3, 15] : [7, 101];
   const cluster = await Cluster.startPlain('media.ladder = none', undefined, 1);
   try {
-    const [node] = cluster.nodes;
-    await grow(cluster, 0, FEW);
-    const fewMs = await startMs(node, starts);
-    print(`scale.start.channels_${FEW}`, fewMs, 'ms');
-    await grow(cluster, FEW, MANY);
-    const manyMs = await startMs(node, starts);
-    print(`scale.start.channels_${MANY}`, manyMs, 'ms');
-    await idle(node);
-    const times = [];
-    for (const [name, kind] of Object.entries(KINDS)) {
-      times.push(await requestMs(node, kind, requests));
-      print(`scale.search.${name}`, times.at(-1), 'ms', 1);
+    if (lines.includes('start_ratio')) await growWithRestarts(cluster, rounds);
+    else await grow(cluster, 0, MANY);
+    if (lines.includes('search_ms')) {
+      print('scale.search_ms', await slowestSearchMs(cluster.nodes[0], requests), 'ms', 1);
     }
-    return {
-      slowestMs: Math.max(...times),
-      startRatio: manyMs / fewMs,
-      wholeListMs: await requestMs(node, [() => '/api/channels', isWhole], starts),
-      delayMs: await listDelayMs(cluster, quick ? 15 : 60),
-    };
+    if (lines.includes('channel_list_ms')) {
+      print('scale.channel_list_ms', await wholeListMs(cluster, MANY, rounds), 'ms');
+    }
+    if (lines.includes('channel_list_delay_ms')) {
+      print('scale.channel_list_delay_ms', await listDelayMs(cluster, quick ? 15 : 60), 'ms', 1);
+    }
   } finally {
     for (const stop of stops.splice(0)) await stop();
     await cluster.stop();
