@@ -20,6 +20,7 @@
 #include "config/redact.h"
 #include "config/relay.h"
 #include "config/shard.h"
+#include "config/speech.h"
 #include "config/table.h"
 #include "config/text.h"
 
@@ -33,7 +34,7 @@ struct parse {
     uint64_t memory_limit_bytes;  /* 0: none */
     const char *variable_warning; /* the first one; NULL: none */
     struct config *config;
-    unsigned given[192]; /* line of each option of the table, 0: not set */
+    unsigned given[256]; /* line of each option of the table, 0: not set */
 };
 
 /* The option whose name differs only in case and punctuation; NULL: none. */
@@ -462,9 +463,13 @@ static const char *mistake_in_s3(const struct config *c)
     return NULL;
 }
 
-static int check_s3(const struct parse *p, struct error *err)
+static int check_outside_services(const struct parse *p, struct error *err)
 {
+    struct error why;
     const char *wrong = mistake_in_s3(p->config);
+    if (wrong == NULL && config_speech_check(p->config, &why) != 0) {
+        wrong = why.text;
+    }
     return wrong == NULL ? 0 : error_set(err, WEIR_ECONFIG, "%s: %s", p->file, wrong);
 }
 
@@ -489,7 +494,7 @@ static int check_whole(const struct parse *p, struct error *err)
                          p->file, self->no_log ? "with" : "without",
                          self->no_log ? "has log=no" : "lacks log=no");
     }
-    if (check_s3(p, err) != 0) {
+    if (check_outside_services(p, err) != 0) {
         return WEIR_ECONFIG;
     }
     if (c->raft_election_ms < 4 * c->raft_heartbeat_ms) {

@@ -273,6 +273,11 @@ struct config {
     uint32_t payments_share;                                    /* per cent */
     char push_hosts[CONFIG_PATH_MAX], push_ca[CONFIG_PATH_MAX]; /* nodes/api/notify/push_host.h */
     char webhooks_hosts[CONFIG_PATH_MAX], webhooks_ca[CONFIG_PATH_MAX];
+    /* automatic captions: config/speech.h */
+    char speech_url[CONFIG_URL_MAX], speech_key[512], speech_model[128], speech_fields[512];
+    char speech_ca[CONFIG_PATH_MAX];
+    uint32_t speech_requests_max, speech_timeout_ms;
+    uint32_t speech_send_protected; /* 1 or 0 */
     /* relays: config/relay.h */
     char relay_cluster[1024], relay_token[256], relay_ca[CONFIG_PATH_MAX];
     uint32_t relay_processes, relay_cache_mib, relay_children, relay_viewers_each, relay_steering;

@@ -36,6 +36,14 @@ static const struct newer_option options[] = {
     {"oidc.unconfirmed_ms", RELEASE_0_6},
     {"s3.credentials", RELEASE_0_5},
     {"s3.scrub_ms", RELEASE_0_6},
+    {"speech.ca", RELEASE_0_6},
+    {"speech.fields", RELEASE_0_6},
+    {"speech.key", RELEASE_0_6},
+    {"speech.model", RELEASE_0_6},
+    {"speech.requests_max", RELEASE_0_6},
+    {"speech.send_protected", RELEASE_0_6},
+    {"speech.timeout_ms", RELEASE_0_6},
+    {"speech.url", RELEASE_0_6},
 };
 
 /* With its line end. */

@@ -54,7 +54,7 @@ static void hide_keys(char *text)
 /* Names can have these prefixes too, but those of users and channels are shorter. */
 static void hide_tokens(char *text)
 {
-    static const char *const prefixes[] = {"live_", "wt_", "wr_", "wp_", "wn_"};
+    static const char *const prefixes[] = {"live_", "wt_", "wr_", "wp_", "wn_", "sk-"};
     for (size_t i = 0; i < sizeof(prefixes) / sizeof(prefixes[0]); i++) {
         for (char *token = text; (token = strstr(token, prefixes[i])) != NULL;) {
             bool begins_word = token == text || !isalnum((unsigned char)token[-1]);

@@ -9,8 +9,8 @@
 /* The word is long and looks random, or is USER:PASSWORD@HOST. */
 bool config_looks_secret(const char *word, size_t len);
 
-/* Replaces by dots: the log-ins of URLs, the keys and tokens of Stripe and Weir, and words in
- * single quotes that look secret. */
+/* Replaces by dots: the log-ins of URLs, the keys and tokens of Stripe, OpenAI and Weir, and words
+ * in single quotes that look secret. */
 void config_redact(char *message);
 
 /* `words` is a line that sets no option, up to its first =. Keeps the first word if it looks like

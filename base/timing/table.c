@@ -105,6 +105,8 @@ const struct timing_row timing_table[TIMINGS] = {
         "It must be repeated within the 3 s that a settlement waits for a member."),
     ROW(CALL_JOURNAL_STATUS, FAILOVER, 900, 450, 900,
         "It must end before the next sweep for journals without a writer, 1 s later."),
+    ROW(CALL_SPEECH_QUEUE, FAILOVER, 1000, 500, 4000,
+        "A recording's next piece waits for all replies. A silent node counts as idle."),
 
     /* Waiting for the next hop */
     ROW(RELAY_PROBE, FAILOVER, 500, 500, 12000,
@@ -116,6 +118,13 @@ const struct timing_row timing_table[TIMINGS] = {
     ROW(CHAT_LINK, DEADLINE, 3000, 1500, 30000,
         "A chatter waits for a request while no node takes the command link. After so long, the "
         "next failed attempt ends all waiting requests."),
+
+    /* Waiting for the speech server */
+    ROW(SPEECH_LIVE_QUEUE, DEADLINE, 10000, 1000, 60000,
+        "A live utterance that has waited so long is dropped, so that captions catch up."),
+    ROW(SPEECH_LIVE_RESPONSE, DEADLINE, 15000, 1000, 40000,
+        "A later live cue would not help viewers. It includes the wait for another node's "
+        "request."),
 
     /* Periods */
     ROW(LOG_DECISION, PERIOD, 10000, 200, 10000,

@@ -64,11 +64,16 @@ enum timing {
     TIMING_CALL_JOURNAL_SETTLE,
     TIMING_CALL_JOURNAL_SEAL,
     TIMING_CALL_JOURNAL_STATUS,
+    TIMING_CALL_SPEECH_QUEUE,
 
     /* Waiting for the next hop */
     TIMING_RELAY_PROBE,
     TIMING_RELAY_PROCESS,
     TIMING_CHAT_LINK,
+
+    /* Waiting for the speech server */
+    TIMING_SPEECH_LIVE_QUEUE,
+    TIMING_SPEECH_LIVE_RESPONSE,
 
     /* Periods */
     TIMING_LOG_DECISION,

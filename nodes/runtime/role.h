@@ -25,6 +25,7 @@ struct node_forwarding;
 struct node_relays;
 struct pictures;
 struct role;
+struct speech;
 struct upstream;
 struct viewers;
 
@@ -66,6 +67,7 @@ struct node {
     struct calls *calls;                 /* between nodes; NULL on a relay */
     struct detour_monitor *links;        /* to other nodes; NULL on a relay */
     struct transfers *transfers;         /* to outside services */
+    struct speech *speech;               /* NULL: no speech.url */
     const struct role *const *described; /* all roles with endpoints, also those that are off */
     /* Starts a job on this node without a socket; NULL: no such role. A refusal closes `link`. */
     void (*transcode)(void *role, const struct node_job *job, struct env_stream *link);

@@ -11,6 +11,7 @@
 #include "proto/calls/live_set.pb-c.h"
 #include "proto/calls/media.pb-c.h"
 #include "proto/calls/settings.pb-c.h"
+#include "proto/calls/speech.pb-c.h"
 #include "proto/calls/tasks.pb-c.h"
 #include "proto/calls/verdict.pb-c.h"
 #include "proto/calls/whip.pb-c.h"
@@ -65,6 +66,7 @@ const struct call_type call_types[] = {
     {CALL(storage_use), CALL_EACH_PARTITION, CALL_READ, .key = "partition",
      .timeout = TIMING_CALL_STORAGE_USE},
     {CALL(disk_room), CALL_ALL_NODES, CALL_READ, .timeout = TIMING_CALL_DISK_ROOM},
+    {CALL(speech_queue), CALL_ALL_NODES, CALL_READ, .timeout = TIMING_CALL_SPEECH_QUEUE},
 
     /* Records and the API */
     {CALL(api_step), CALL_EACH_PARTITION, CALL_IDEMPOTENT, .key = "partition",
