@@ -14,17 +14,22 @@
 #define WORKERS 6
 #define LARGE   (1U << 1)
 #define SMALL   (1U << 2)
+#define TINY    (1U << 3)
 #define BOTH    (LARGE | SMALL)
-/* The estimates for decoding 1080p60, for 720p and for 360p. */
+#define ALL     (BOTH | TINY)
+/* The estimates for decoding 1080p60, for 720p, for 360p and for 160p. */
 #define DECODING_COST 311
 #define LARGE_COST    314
 #define SMALL_COST    119
+#define TINY_COST     67
 
 static const struct plan plan = {{"", "720p", "360p"}};
+static const struct plan long_plan = {{"", "720p", "360p", "160p"}};
 
 static struct node_model {
     struct virtual_env env;
     struct budget budget;
+    const struct plan *plan;
     uint32_t real_millicores; /* that the encoders can get */
     uint32_t cost_percent;    /* of the estimates */
     unsigned n, late_s;
@@ -45,7 +50,7 @@ static void on_grant(void *data, const struct wire_grant *grant)
 
 static void begin(uint32_t millicores, uint32_t qualities_max)
 {
-    t = (struct node_model){.real_millicores = millicores, .cost_percent = 100};
+    t = (struct node_model){.plan = &plan, .real_millicores = millicores, .cost_percent = 100};
     virtual_env_init(&t.env);
     assert_int_equal(budget_init(&t.budget, &t.env.base, millicores, qualities_max, WORKERS), 0);
 }
@@ -71,7 +76,7 @@ static struct worker *add_with(const struct claim_start *start, uint8_t traits)
                                           .traits = traits};
     struct worker *w = &t.workers[t.n];
     w->member = (struct budget_member){
-        .channel = names[t.n], .account = names[t.n], .plan = &plan, .send = on_grant, .data = w};
+        .channel = names[t.n], .account = names[t.n], .plan = t.plan, .send = on_grant, .data = w};
     t.n++;
     budget_join(&t.budget, &w->member, start);
     budget_see_source(&w->member, &source);
@@ -80,7 +85,8 @@ static struct worker *add_with(const struct claim_start *start, uint8_t traits)
 
 static struct worker *add(uint32_t viewers, uint32_t requested)
 {
-    struct worker *w = add_with(&(struct claim_start){.on_demand = BOTH, .paused = BOTH}, 0);
+    const uint32_t all = t.plan == &long_plan ? ALL : BOTH;
+    struct worker *w = add_with(&(struct claim_start){.on_demand = all, .paused = all}, 0);
     w->viewers = viewers;
     w->requested = requested;
     return w;
@@ -97,6 +103,7 @@ static uint32_t cost_of(const struct worker *w)
     uint32_t cost = moving != 0 ? DECODING_COST : 0;
     cost += (moving & LARGE) != 0 ? LARGE_COST : 0;
     cost += (moving & SMALL) != 0 ? SMALL_COST : 0;
+    cost += (moving & TINY) != 0 ? TINY_COST : 0;
     return cost * t.cost_percent / 100;
 }
 
@@ -341,6 +348,95 @@ static void stream_that_was_refused_for_a_hard_scene__gets_another_chance(void *
     assert_int_equal(moving_of(hard), SMALL);
 }
 
+/* One viewer of a large audience requests 160p. */
+static void assert_tiny_waits_for(uint32_t running)
+{
+    t.plan = &long_plan;
+    struct worker *w = add(500, running);
+    run(10);
+    assert_int_equal(moving_of(w), running);
+    w->requested |= TINY;
+    run(600);
+    assert_true(moving_of(w) == running && w->changes == 1);
+    w->requested = TINY;
+    run(20);
+    assert_int_equal(moving_of(w), TINY);
+}
+
+static void request_for_a_smaller_quality__ends_no_other_one_for_cpu_time(void **state)
+{
+    (void)state;
+    begin(520, UINT32_MAX);
+    assert_tiny_waits_for(SMALL);
+}
+
+static void request_for_a_smaller_quality__ends_no_other_one_for_the_limit(void **state)
+{
+    (void)state;
+    begin(16000, 2);
+    assert_tiny_waits_for(BOTH);
+}
+
+static void smaller_quality_that_runs__leaves_the_main_one_its_rank(void **state)
+{
+    (void)state;
+    begin(16000, 2);
+    t.plan = &long_plan;
+    struct worker *w = add(500, SMALL);
+    const struct worker *few = add(10, SMALL);
+    run(10);
+    w->requested |= TINY;
+    run(600);
+    assert_true(moving_of(w) == (SMALL | TINY) && w->changes == 0 && few->changes == 1);
+    const struct worker *many = add(2000, SMALL);
+    run(600);
+    assert_true(moving_of(w) == SMALL && w->changes == 1 && moving_of(many) == SMALL);
+}
+
+static void successor_of_a_worker__keeps_the_small_quality_that_has_the_viewers(void **state)
+{
+    static const uint32_t watched[] = {SMALL, TINY};
+    for (unsigned i = 0; i < 2; i++) {
+        begin(16000, 1);
+        t.plan = &long_plan;
+        struct worker *w = add_with(&(struct claim_start){.on_demand = ALL, .paused = LARGE}, 0);
+        budget_see_viewers(&w->member, 500); /* for a viewer of the source */
+        run(2);
+        w->viewers = 500;
+        w->requested = watched[i];
+        run(60);
+        assert_true(moving_of(w) == watched[i] && w->changes == 1);
+        end(state);
+    }
+}
+
+/* Costs vary by 5 % in both directions, on nodes of many sizes. */
+static void smaller_qualities__cause_no_flapping(void **state)
+{
+    for (uint32_t millicores = 500; millicores < 3600; millicores += 37) {
+        begin(millicores, UINT32_MAX);
+        t.plan = &long_plan;
+        for (unsigned i = 0; i < WORKERS; i++) {
+            add(1 + (i * i * i), i % 2 == 0 ? SMALL : TINY);
+        }
+        run(10);
+        for (unsigned i = 0; i < WORKERS; i++) {
+            t.workers[i].requested = i + 1 < WORKERS ? SMALL | TINY : ALL;
+        }
+        for (unsigned step = 0; step < 100; step++) {
+            for (unsigned i = 0; i < WORKERS && step == 20; i++) {
+                t.workers[i].changes = 0;
+            }
+            t.cost_percent = 95 + (step * 7 % 11);
+            run(6);
+        }
+        for (unsigned i = 0; i < WORKERS; i++) {
+            assert_in_range(t.workers[i].changes, 0, 2);
+        }
+        end(state);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -369,6 +465,13 @@ int main(void)
             worker_of_several_threads_that_gets_less_than_usual__costs_a_small_one, end),
         cmocka_unit_test_teardown(stream_that_was_refused_for_a_hard_scene__gets_another_chance,
                                   end),
+        cmocka_unit_test_teardown(request_for_a_smaller_quality__ends_no_other_one_for_cpu_time,
+                                  end),
+        cmocka_unit_test_teardown(request_for_a_smaller_quality__ends_no_other_one_for_the_limit,
+                                  end),
+        cmocka_unit_test_teardown(smaller_quality_that_runs__leaves_the_main_one_its_rank, end),
+        cmocka_unit_test(successor_of_a_worker__keeps_the_small_quality_that_has_the_viewers),
+        cmocka_unit_test(smaller_qualities__cause_no_flapping),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
