@@ -41,6 +41,11 @@ const RELEARN_MAX_S = 120;
 const REVIEW_MS = 3000;
 const NEAR_S = 1;
 
+export interface PlayerEvents extends EngineEvents {
+  /** A brief message for the viewer. */
+  say(text: string): void;
+}
+
 function soundName(sounds: Variant[], i: number): string {
   const { language } = sounds[i]!;
   return language && language !== 'und' && sounds.findIndex((v) => v.language === language) === i
@@ -99,7 +104,7 @@ export class Engine {
     private readonly video: HTMLVideoElement,
     private url: string,
     public live: boolean,
-    private readonly events: EngineEvents,
+    private readonly events: PlayerEvents,
     start = 0,
   ) {
     this.liveUrl = url;
@@ -191,8 +196,7 @@ export class Engine {
   choices(): Choice[] {
     const { videos, sounds } = this.offer;
     const shown = videos.find((v) => v.name === this.now?.playing);
-    const chosen =
-      this.chosen === SOUND || videos.some((v) => v.name === this.chosen) ? this.chosen : AUTO; // this stream may lack it
+    const chosen = this.chosen === SOUND || this.chosenVariant ? this.chosen : AUTO;
     const quality = (id: string, name: string): Choice => ({
       id: `quality ${id}`,
       name,
@@ -236,10 +240,12 @@ export class Engine {
     if (text === '' || url !== this.url || this.listeners.signal.aborted) return;
     const { videos, sounds } = parseMaster(text, new URL(this.url, location.origin).href);
     const known = url === this.offerUrl ? this.offer.videos.length : Infinity;
+    const chosenBefore = this.chosenVariant;
     this.offer = {
       videos: videos.filter((v) => Source?.isTypeSupported(mimeType(v.codecs)) ?? true),
       sounds,
     };
+    if (this.live && url === this.offerUrl) this.followChoice(chosenBefore);
     this.offerUrl = url;
     this.hasNewQuality ||= this.offer.videos.length > known;
     this.languages = textLanguages(text);
@@ -280,9 +286,22 @@ export class Engine {
     return this.offer.videos.find((v) => v.name === name) ?? this.offer.videos[0];
   }
 
+  private get chosenVariant(): Variant | undefined {
+    return this.offer.videos.find((v) => v.name === this.chosen);
+  }
+
+  /** Auto plays while the master playlist lacks the chosen quality. `review` returns to it. */
+  private followChoice(before: Variant | undefined): void {
+    const isListed = this.chosenVariant !== undefined;
+    if (before && !isListed && !this.isPlain) this.events.say(t.qualityMissing(label(before)));
+    if (!before && isListed) this.refusedUntil.delete(this.chosen);
+  }
+
   /** Later streams begin with this quality, but never without a picture. */
   private prefer(name: string): void {
     if (name !== SOUND) remember('quality', name);
+    // Only after a paused quality has resumed does the master playlist show whether it is refused.
+    this.relearn = { at: nowSeconds() + RELEARN_MIN_S, pause: RELEARN_MIN_S };
     this.choose(name, this.track);
   }
 
@@ -322,7 +341,7 @@ export class Engine {
     await this.learn();
     if (now !== this.now || chosen !== this.chosen) return;
     if (isBlind && this.offer.videos.length > 0) this.start();
-    else if (this.offer.videos.some((v) => v.name === chosen)) this.choose(chosen, this.track);
+    else if (this.chosenVariant) this.choose(chosen, this.track);
   }
 
   /** A recording gets lower qualities while it is watched. Restarting costs nothing in a stall. */
@@ -472,6 +491,7 @@ export class Engine {
   private onRefused(rendition: string): void {
     this.refusedUntil.set(rendition, nowSeconds() + REFUSED_S);
     this.relearn.at = 0;
+    if (rendition === this.chosen) void this.learn();
   }
 
   private onQualities(): void {

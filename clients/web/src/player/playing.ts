@@ -188,6 +188,7 @@ export class Playing {
     const events = {
       qualities: () => !until.aborted && player.controls.drawQualities(),
       lost: () => !until.aborted && this.onLost(start),
+      say: (text: string) => !until.aborted && player.controls.say(text),
     };
     this.engine = new Engine(video, url, live, events, timeline?.timeOf(start) ?? start);
     this.rewind = timeline && new Rewind(video, this.engine, timeline, live, until);
