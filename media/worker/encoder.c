@@ -56,6 +56,8 @@ static enum rate_mode rate_mode;
 struct encoder {
     struct encoder_events events;
     const struct kind *kind;
+    bool is_software;    /* by encoder_set_software */
+    bool lacks_hardware; /* it has failed, or can't encode the preset */
     uint32_t fps;
     enum preset_id preset, open_preset; /* the wanted one; that of `context` */
     double crf_offset;
@@ -142,8 +144,13 @@ void encoder_set_preset(struct encoder *e, enum preset_id preset)
     e->preset = preset;
     if (!preset_get(preset)->is_live) {
         assert(e->context == NULL);
-        e->kind = &x264;
+        e->lacks_hardware = true;
     }
+}
+
+void encoder_set_software(struct encoder *e, bool is_software)
+{
+    e->is_software = is_software;
 }
 
 void encoder_set_crf_offset(struct encoder *e, double offset)
@@ -330,13 +337,24 @@ static bool must_change_preset(const struct encoder *e, bool key)
            (key || e->preset == PRESET_LIVE_CHEAP);
 }
 
+/* Another encoder needs another init segment, so it begins where a segment can. */
+static const struct kind *next_kind(const struct encoder *e, bool key)
+{
+    if (e->context != NULL && !key) {
+        return e->kind;
+    }
+    return e->is_software || e->lacks_hardware ? &x264 : chosen;
+}
+
 int encoder_push(struct encoder *e, const AVFrame *picture, int64_t pts, bool key,
                  const struct sei_captions *captions, struct error *err)
 {
-    int rc = must_change_preset(e, key) ? encoder_flush(e, err) : 0;
+    const struct kind *kind = next_kind(e, key);
+    int rc = kind != e->kind || must_change_preset(e, key) ? encoder_flush(e, err) : 0;
     if (rc != 0) {
         return rc;
     }
+    e->kind = kind;
     int av = picture != NULL ? take_picture(e, picture) : 0;
     if (av < 0) {
         return ffmpeg_failed(err, av, "scaling");
@@ -352,6 +370,7 @@ int encoder_push(struct encoder *e, const AVFrame *picture, int64_t pts, bool ke
         e->events.hardware_failed(e->events.data, why.text);
         avcodec_free_context(&e->context);
         e->kind = &x264;
+        e->lacks_hardware = true;
         av = encode(e);
     }
     return av < 0 ? ffmpeg_failed(err, av, e->kind->name) : 0;

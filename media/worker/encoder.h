@@ -38,6 +38,9 @@ void encoder_free(struct encoder *e); /* may be NULL */
 /* The default is PRESET_LIVE. A change waits for the next keyframe, but PRESET_LIVE_CHEAP inserts
  * one. Hardware has only one live preset. Set a file's preset before the first frame. */
 void encoder_set_preset(struct encoder *e, enum preset_id preset);
+/* While it is set, x264 encodes, so that the GPU has no session. A change waits for the next
+ * keyframe. */
+void encoder_set_software(struct encoder *e, bool is_software);
 /* Lowers the preset's quality. Call it before the first frame, or after encoder_flush. */
 void encoder_set_crf_offset(struct encoder *e, double offset);
 /* `picture` NULL: the last one again, or a black one. Times ascend. `captions` may be NULL. */

@@ -129,6 +129,7 @@ static int encode_live(struct rung *r, const AVFrame *picture, int64_t pts, stru
         return error_set(err, WEIR_ENOMEM, "encoder: out of memory");
     }
     encoder_set_preset(r->encoder, r->is_cheap ? PRESET_LIVE_CHEAP : PRESET_LIVE);
+    encoder_set_software(r->encoder, r->is_refused); /* GPUs limit their sessions */
     return encoder_push(r->encoder, picture, pts, r->key_due, &r->captions, err);
 }
 

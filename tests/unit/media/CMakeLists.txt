@@ -25,7 +25,8 @@ weir_test(playlist SOURCES package/test_playlist.c DEPS media base)
 weir_test(worker SOURCES worker/test_worker.c media_golden.c media_encode.c
   LIBS -Wl,--wrap=overload_frame DEPS media base)
 weir_test(encoder SOURCES worker/test_encoder.c media_golden.c media_encode.c DEPS media base PKGS libavcodec libavutil
-  LIBS -Wl,--wrap=av_hwdevice_ctx_create,--wrap=avcodec_find_encoder_by_name,--wrap=avcodec_open2,--wrap=avcodec_send_frame)
+  LIBS -Wl,--wrap=av_hwdevice_ctx_create,--wrap=avcodec_find_encoder_by_name,--wrap=avcodec_open2,--wrap=avcodec_send_frame
+  -Wl,--wrap=avcodec_free_context)
 weir_test(media_profiles SOURCES worker/test_profiles.c DEPS media base PKGS libavcodec libavutil)
 weir_test(media_decoding SOURCES worker/test_decoding.c DEPS media base PKGS libavcodec libavutil
   LIBS -Wl,--wrap=avcodec_send_packet,--wrap=halve)

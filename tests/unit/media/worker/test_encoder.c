@@ -10,18 +10,21 @@
 #include <cmocka.h>
 
 #include <libavcodec/avcodec.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 #include "../media_golden.h"
 #include "media/package/cmaf.h"
 #include "media/worker/decoder.h"
 #include "media/worker/encoder.h"
 #include "media/worker/encoding/gpu.h"
+#include "media/worker/rung.h"
 
 static const struct gpu nvidia = {"h264_nvenc", AV_HWDEVICE_TYPE_CUDA, "0"};
 
 static struct {
     bool present, asked, hangs, lacks_quality_mode, uses_quality_mode;
-    unsigned frames_left;
+    unsigned frames_left, sessions;
 } hardware;
 
 int __wrap_av_hwdevice_ctx_create(AVBufferRef **ret, enum AVHWDeviceType type, const char *device,
@@ -32,6 +35,8 @@ int __wrap_avcodec_open2(AVCodecContext *c, const AVCodec *codec, AVDictionary *
 int __real_avcodec_open2(AVCodecContext *c, const AVCodec *codec, AVDictionary **options);
 int __wrap_avcodec_send_frame(AVCodecContext *c, const AVFrame *frame);
 int __real_avcodec_send_frame(AVCodecContext *c, const AVFrame *frame);
+void __wrap_avcodec_free_context(AVCodecContext **c);
+void __real_avcodec_free_context(AVCodecContext **c);
 
 int __wrap_av_hwdevice_ctx_create(AVBufferRef **ret, enum AVHWDeviceType type, const char *device,
                                   AVDictionary *options, int flags)
@@ -57,6 +62,7 @@ int __wrap_avcodec_open2(AVCodecContext *c, const AVCodec *codec, AVDictionary *
             return AVERROR(EINVAL);
         }
         c->opaque = &hardware;
+        hardware.sessions++;
         av_dict_set(options, "preset", "ultrafast", 0);
         av_dict_set(options, "tune", "zerolatency", 0);
     }
@@ -70,6 +76,12 @@ int __wrap_avcodec_send_frame(AVCodecContext *c, const AVFrame *frame)
     }
     hardware.frames_left -= c->opaque == &hardware;
     return __real_avcodec_send_frame(c, frame);
+}
+
+void __wrap_avcodec_free_context(AVCodecContext **c)
+{
+    hardware.sessions -= *c != NULL && (*c)->opaque == &hardware;
+    __real_avcodec_free_context(c);
 }
 
 struct run {
@@ -150,6 +162,76 @@ static void hardware__encodes_by_quality_if_its_driver_can(void **state)
     }
 }
 
+static unsigned sessions_after_frame(struct rung *r, AVFrame *picture, bool key)
+{
+    picture->pts += CMAF_VIDEO_HZ / 30;
+    r->key_due = key;
+    assert_int_equal(rung_picture(r, picture, NULL), 0);
+    return hardware.sessions;
+}
+
+static void hardware__has_no_session_for_a_refused_rung(void **state)
+{
+    static struct outlet outlet;
+    static struct sink sink;
+    struct rung r;
+    const struct rendition what = rendition_of("120p");
+    AVFrame *picture = av_frame_alloc();
+    (void)state;
+    picture->format = AV_PIX_FMT_YUV420P;
+    picture->width = 160;
+    picture->height = 120;
+    picture->pts = 0;
+#ifndef AV_FRAME_FLAG_KEY
+    picture->key_frame = 0; /* before FFmpeg 6.1, a new frame is one */
+#endif
+    assert_int_equal(av_frame_get_buffer(picture, 0), 0);
+    for (unsigned i = 0; i < 3; i++) {
+        memset(picture->data[i], 128, (size_t)picture->linesize[i] * (i == 0 ? 120 : 60));
+    }
+    hardware.present = true;
+    hardware.frames_left = 100;
+    assert_int_equal(encoder_use_hardware(&nvidia, NULL), 0);
+    outlet_init(&outlet, memfd_create("output", 0));
+    sink_init(&sink, &outlet, 1);
+    rung_init(&r, &what, GOLDEN_PICTURE, &sink);
+    r.is_refused = true;
+    assert_int_equal(sessions_after_frame(&r, picture, true), 0);
+    r.is_refused = false;
+    assert_int_equal(sessions_after_frame(&r, picture, false), 0);
+    assert_int_equal(sessions_after_frame(&r, picture, true), 1);
+    r.is_refused = true;
+    assert_int_equal(sessions_after_frame(&r, picture, false), 1);
+    assert_int_equal(sessions_after_frame(&r, picture, true), 0);
+    rung_close(&r);
+    sink_close(&sink);
+    close(outlet.fd);
+    outlet_close(&outlet);
+    av_frame_free(&picture);
+}
+
+static void hardware__and_x264_take_turns_without_losing_a_frame(void **state)
+{
+    struct run r = {0};
+    struct encoder *encoder = NULL;
+    (void)state;
+    hardware.present = true;
+    hardware.frames_left = 1000;
+    assert_int_equal(encoder_use_hardware(&nvidia, NULL), 0);
+    const struct encoder_events events = {&r, on_frame, on_failed};
+    assert_int_equal(encoder_new(GOLDEN_PICTURE, 120, 30, &events, &encoder), 0);
+    for (int64_t i = 0; i < 3; i++) {
+        encoder_set_software(encoder, i == 1);
+        golden_encode(encoder, i * 5 * CMAF_VIDEO_HZ);
+        assert_memory_equal(r.last.name, i == 1 ? "avc1.64" : "avc1.42", 7);
+    }
+    assert_int_equal(encoder_flush(encoder, NULL), 0);
+    assert_int_equal(decoder_settle(r.decoder, NULL), 0);
+    assert_true(r.failures == 0 && r.pictures == 3 * 75);
+    encoder_free(encoder);
+    decoder_free(r.decoder);
+}
+
 static void hardware__that_returns_no_frame_fails_the_probe(void **state)
 {
     (void)state;
@@ -208,6 +290,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(hardware__is_used_until_it_fails_or_hangs),
         cmocka_unit_test(hardware__encodes_by_quality_if_its_driver_can),
+        cmocka_unit_test(hardware__has_no_session_for_a_refused_rung),
+        cmocka_unit_test(hardware__and_x264_take_turns_without_losing_a_frame),
         cmocka_unit_test(hardware__that_returns_no_frame_fails_the_probe),
         cmocka_unit_test(hardware__that_is_absent_leaves_x264),
         cmocka_unit_test(rendition_height__applies_to_the_shorter_side),
