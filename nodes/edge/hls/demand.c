@@ -24,14 +24,19 @@
 #define SEGMENTS_HOLD_TARGETS (EDGE_BLOCK_TARGETS - 1)
 #define SAME_END_US           100000
 
-static void report(uint64_t *reported_ns, const struct node *node,
-                   const struct lifecycle_channel *c, uint32_t requested, uint64_t repeat_ns)
+/* True at most once in `repeat_ns`. All other work for a viewer's request comes behind it. */
+static bool take_turn(uint64_t *reported_ns, const struct node *node, uint64_t repeat_ns)
 {
     uint64_t now_ns = env_now_ns(node->env);
     if (*reported_ns != 0 && now_ns - *reported_ns < repeat_ns) {
-        return;
+        return false;
     }
     *reported_ns = now_ns;
+    return true;
+}
+
+static void report(const struct node *node, const struct lifecycle_channel *c, uint32_t requested)
+{
     const struct config_node *worker = node_named(node, c->worker_node);
     if (worker == NULL || views_rules(node->views, VIEW_LIFECYCLE, c->partition) < VIEW_RULES_10) {
         return;
@@ -62,25 +67,31 @@ static bool may_be_refused(const struct lifecycle_channel *c)
 void edge_demand_rendition(struct edge_demand *d, const struct node *node,
                            const struct lifecycle_channel *c, const struct lifecycle_rendition *r)
 {
-    if (r->id != 0 && r->id < WIRE_RENDITIONS) {
-        report(&d->reported_ns[r->id], node, c, 1U << r->id,
-               r->is_paused ? REPEAT_PAUSED_NS : REPEAT_NS);
-    } else if (r->id == 0 && node->config->media_encode_policy != CONFIG_BUDGET_NO &&
-               may_be_refused(c)) {
-        edge_demand_audience(&d->reported_ns[0], node, c);
+    const uint64_t repeat_ns = r->is_paused ? REPEAT_PAUSED_NS : REPEAT_NS;
+    if (r->id >= WIRE_RENDITIONS || !take_turn(&d->reported_ns[r->id], node, repeat_ns)) {
+        return;
+    }
+    if (r->id != 0) {
+        report(node, c, 1U << r->id);
+    } else if (node->config->media_encode_policy != CONFIG_BUDGET_NO && may_be_refused(c)) {
+        report(node, c, 0);
     }
 }
 
 void edge_demand_thumbnail(struct edge_demand *d, const struct node *node,
                            const struct lifecycle_channel *c)
 {
-    report(&d->reported_ns[WIRE_THUMBNAILS], node, c, 1U << WIRE_THUMBNAILS, REPEAT_NS);
+    if (take_turn(&d->reported_ns[WIRE_THUMBNAILS], node, REPEAT_NS)) {
+        report(node, c, 1U << WIRE_THUMBNAILS);
+    }
 }
 
 void edge_demand_audience(uint64_t *reported_ns, const struct node *node,
                           const struct lifecycle_channel *c)
 {
-    report(reported_ns, node, c, 0, REPEAT_NS);
+    if (take_turn(reported_ns, node, REPEAT_NS)) {
+        report(node, c, 0);
+    }
 }
 
 bool edge_demand_is_pending(const struct lifecycle_channel *c, const struct lifecycle_rendition *r)
