@@ -18,6 +18,7 @@
 #include "nodes/services/forwarding/stopped.h"
 #include "nodes/services/journal/published.h"
 #include "nodes/services/viewers/steering.h"
+#include "nodes/upstream/cache/ffmpeg.h"
 #include "views/lifecycle/journal.h"
 
 #define KEPT_NAME_SIZE 96
@@ -427,6 +428,11 @@ static void answer_or_wait(struct edge_channel *ch, struct http_exchange *ex,
     }
 }
 
+static bool has_budget(const struct edge_channel *ch)
+{
+    return ch->edge->node->config->media_encode_policy != CONFIG_BUDGET_NO;
+}
+
 /* True when the rendition has ended. In a new session it returns soon, or never.
  *
  * Whether a machine can encode a paused one shows only after it was listed and requested. A player
@@ -435,8 +441,7 @@ static void answer_or_wait(struct edge_channel *ch, struct http_exchange *ex,
 static bool has_ended(const struct edge_channel *ch, const struct lifecycle_channel *c,
                       const struct lifecycle_rendition *r, bool is_blocking_reload)
 {
-    const bool has_budget = ch->edge->node->config->media_encode_policy != CONFIG_BUDGET_NO;
-    if (has_budget && is_blocking_reload && edge_rendition_replaced(c, r)) {
+    if (has_budget(ch) && is_blocking_reload && edge_rendition_replaced(c, r)) {
         return true;
     }
     /* After a lost journal, each one ends where its recording did, until it has begun again. */
@@ -447,6 +452,15 @@ static bool has_ended(const struct edge_channel *ch, const struct lifecycle_chan
     return edge_rendition_stale(c, r) || edge_rendition_replaced(c, r) ||
            (!r->is_paused && !lifecycle_rendition_current(c, r) &&
             c->end_us - r->end_us > NOT_BEGUN_US);
+}
+
+/* FFmpeg never takes another variant. After a 404 it repeats the request for each packet of the
+ * others, and its output waits for the missing stream. So it gets a refused quality's keyframes. */
+static bool takes_keyframes(const struct edge_channel *ch, const struct http_exchange *ex,
+                            const struct lifecycle_channel *c, const struct lifecycle_rendition *r)
+{
+    return has_budget(ch) && cache_is_from_ffmpeg(ex) && lifecycle_rendition_current(c, r) &&
+           !edge_rendition_stale(c, r);
 }
 
 /* With a 404 players switch to another rendition; an ended playlist would end the stream for
@@ -488,7 +502,7 @@ void edge_live_playlist(struct edge *e, struct http_exchange *ex, const struct e
     /* After skipped numbers it has viewers, whose players may give up at a 404. */
     if (!r->has_paused && c->floor_msn == 0 && !edge_rendition_ready(r)) {
         edge_error(ex, 404, "%s is starting: no complete segment yet\n", path->channel);
-    } else if (has_ended(ch, c, r, want.has_msn)) {
+    } else if (has_ended(ch, c, r, want.has_msn) && !takes_keyframes(ch, ex, c, r)) {
         refuse_ended(ex, r);
     } else {
         answer_or_wait(ch, ex, c, r, &want, path);
@@ -574,12 +588,18 @@ static void channel_release_stale(struct edge_channel *ch, const struct lifecycl
                                   const struct lifecycle_rendition *r)
 {
     struct list *waiters = &ch->waiters[slot_of(ch, r->id)];
-    while (!list_empty(waiters) && has_ended(ch, c, r, false)) {
-        struct edge_waiter *w = list_entry(waiters->next, struct edge_waiter, link);
+    if (list_empty(waiters) || !has_ended(ch, c, r, false)) {
+        return;
+    }
+    LIST_FOREACH_SAFE(it, next, waiters)
+    {
+        struct edge_waiter *w = list_entry(it, struct edge_waiter, link);
         struct http_exchange *ex = w->ex;
-        waiter_free(w);
-        http_on_abort(ex, NULL, NULL);
-        refuse_ended(ex, r);
+        if (!takes_keyframes(ch, ex, c, r)) {
+            waiter_free(w);
+            http_on_abort(ex, NULL, NULL);
+            refuse_ended(ex, r);
+        }
     }
 }
 

@@ -8,6 +8,7 @@
 #include "base/system/call_keys.h"
 #include "net/http/relayed.h"
 #include "nodes/upstream/cache/cache_priv.h"
+#include "nodes/upstream/cache/ffmpeg.h"
 #include "nodes/upstream/forward/headers.h"
 
 #define TIMEOUT_MS 15000
@@ -241,6 +242,9 @@ static void put_headers(const struct cache_fetch *f, const struct http_exchange 
     }
     if (f->entry->object.kind == CACHE_VIDEO || f->entry->object.is_for_admitted) {
         bytes_printf(out, RIGHTS_HEADER ": " RIGHTS_KEEPS "\r\n");
+    }
+    if (f->entry->object.is_for_ffmpeg) {
+        bytes_printf(out, "User-Agent: " CACHE_FFMPEG_AGENT "\r\n");
     }
     if (f->is_unchecked) {
         bytes_printf(out, RIGHTS_UNCHECKED_LINE);

@@ -8,6 +8,7 @@
 #include "base/text/strbuf.h"
 #include "media/package/omission.h"
 #include "net/http/streamed.h"
+#include "nodes/upstream/cache/ffmpeg.h"
 
 #define ORIGIN_MAX 300
 #define VIDEO_ROOT "/hls"
@@ -45,6 +46,7 @@ bool cache_key_of_video(const char *path, struct cache_key *ret_key)
 bool cache_key_set_reload(struct cache_key *key, const struct edge_reload *reload)
 {
     key->object.reload = *reload;
+    key->object.is_for_ffmpeg = false;
     key->text[strcspn(key->text, "?")] = '\0';
     const char *skip = reload->skip ? "&_HLS_skip=YES" : "";
     if (reload->has_part) {
@@ -86,6 +88,10 @@ static bool add_directives(struct http_exchange *ex, struct cache_key *key)
                           is_live ? http_query(ex, "_HLS_part") : NULL, http_query(ex, "_HLS_skip"),
                           &reload) != NULL) {
         return false;
+    }
+    if (is_live && !reload.has_msn && !reload.skip && cache_is_from_ffmpeg(ex)) {
+        key->object.is_for_ffmpeg = true;
+        return append(key, "?for=ffmpeg");
     }
     return cache_key_set_reload(key, &reload);
 }

@@ -25,6 +25,7 @@ struct cache_object {
     struct edge_reload reload;
     unsigned target_at;   /* where the path and the query begin in the key's text */
     bool is_for_admitted; /* as in its rule */
+    bool is_for_ffmpeg;   /* see ffmpeg.h */
 };
 
 /* What the endpoint's row says. */
