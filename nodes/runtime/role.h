@@ -26,6 +26,7 @@ struct node_relays;
 struct pictures;
 struct role;
 struct speech;
+struct transcripts;
 struct upstream;
 struct viewers;
 
@@ -60,6 +61,7 @@ struct node {
     struct store_cluster *store_cluster;
     struct journals *journals; /* of live video; NULL on a relay */
     struct pictures *pictures;
+    struct transcripts *transcripts;     /* NULL: chapters and captions can't be searched */
     struct bucket *bucket;               /* NULL: no s3.url */
     struct http_server *http;            /* public */
     struct http_server *internal;        /* for other nodes, over TLS; NULL without tls.* */
