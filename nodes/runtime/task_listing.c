@@ -42,6 +42,8 @@ const char *const task_kind_names[TASK_KINDS] = {
     [TASK_LADDER] = "ladder",
     [TASK_ERASE_THUMBNAIL] = "erase_thumbnail",
     [TASK_CONFIRM_USERS] = "confirm_users",
+    [TASK_TRANSCRIBE] = "transcribe",
+    [TASK_LISTEN] = "listen",
 };
 
 static uint64_t ms_since(const struct node *node, uint64_t then_ns)

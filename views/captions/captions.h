@@ -17,10 +17,12 @@
 #define CAPTION_DISTANCE_MS_MAX 60000 /* of a live cue's start from now */
 #define CAPTION_TRACK_BYTES_MAX (4u << 20)
 #define CAPTION_PIECE_BYTES     (40u << 10)
+#define CAPTION_SPEECH_RULES    VIEW_RULES_16 /* recognition, corrections and their marks */
 
 struct caption_languages {
     unsigned n;
     char tags[CAPTION_LANGUAGES_MAX][CUE_LANGUAGE_MAX + 1];
+    bool is_automatic[CAPTION_LANGUAGES_MAX]; /* of a stream: its newest cue is */
 };
 bool caption_languages_have(const struct caption_languages *languages, const char *tag);
 
@@ -30,7 +32,13 @@ struct caption_track {
     struct recording *recording;
     const char *language; /* borrowed */
     int64_t n_cues, bytes;
+    uint32_t checksum; /* of the changes of its cues since CAPTION_SPEECH_RULES */
+    bool is_automatic; /* recognition has added cues */
+    bool is_authored;  /* a file or a token has; a track can be both */
+    bool is_corrected;
 };
+/* It changes with the track's cues. */
+uint64_t captions_revision(const struct caption_track *track);
 int captions_languages(const struct recording *r, struct caption_languages *ret_languages);
 /* After WEIR_ENOTFOUND, *ret_track is an empty track. */
 int captions_track(struct recording *r, const char *language, struct caption_track *ret_track);
@@ -62,6 +70,7 @@ struct live_cue {
     struct cue shown;                           /* on the timeline; an empty text is withdrawn */
     bool is_open;                               /* the next cue ends it */
     bool is_erased;                             /* with its video; replacements stay empty */
+    bool is_automatic;
     const char *language, *id;
 };
 typedef int (*live_cue_cb)(void *data, const struct live_cue *cue);

@@ -1,4 +1,4 @@
-/* The fold of a live cue. It finds the cue's place, checks the limits, and only then writes. */
+/* The folds of live cues. Each finds the cue's place, checks the limits, and only then writes. */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -22,6 +22,7 @@ struct cue_fold {
     const Weir__CaptionCue *m;
     const struct source *source;
     int64_t now_ms; /* on the timeline */
+    bool is_automatic;
     struct caption_stream stream;
     struct live_cue cue;
     struct live_cue replaced, open; /* number 0: none */
@@ -149,13 +150,16 @@ static int count_in_stream(struct cue_fold *c)
     if (s->in_second > CAPTION_CUES_PER_S) {
         return VERDICT_RATE;
     }
-    if (caption_languages_have(&s->languages, c->m->language)) {
-        return VERDICT_OK;
+    unsigned i = 0;
+    while (i < s->languages.n && strcmp(s->languages.tags[i], c->m->language) != 0) {
+        i++;
     }
-    if (s->languages.n == CAPTION_LANGUAGES_MAX) {
+    if (i == CAPTION_LANGUAGES_MAX) {
         return VERDICT_LIMIT;
     }
-    text_copy(s->languages.tags[s->languages.n++], CUE_LANGUAGE_MAX + 1, c->m->language);
+    text_copy(s->languages.tags[i], CUE_LANGUAGE_MAX + 1, c->m->language);
+    s->languages.is_automatic[i] = c->is_automatic;
+    s->languages.n = MAX(s->languages.n, i + 1);
     return VERDICT_OK;
 }
 
@@ -214,6 +218,7 @@ static int make_cue(struct cue_fold *c)
         c->cue = (struct live_cue){.number = ++c->stream.n_cues,
                                    .since_ms = c->stream.since_ms,
                                    .is_open = true,
+                                   .is_automatic = c->is_automatic,
                                    .language = c->m->language,
                                    .id = c->m->id};
     }
@@ -239,6 +244,8 @@ static int change_track(const struct cue_fold *c, const struct live_cue *cue,
     const struct cue spoken = captions_as_spoken(cue);
     struct caption_track track;
     int rc = captions_track(&r, cue->language, &track);
+    track.is_automatic |= cue->is_automatic;
+    track.is_authored |= !cue->is_automatic;
     return rc == 0 || rc == WEIR_ENOTFOUND ? change(&track, &spoken) : rc;
 }
 
@@ -275,8 +282,19 @@ static int store_cue(struct cue_fold *c)
     }
     c->f->channel->version++;
     c->f->outcome->broadcast = c->cue.broadcast;
+    c->f->outcome->changed_cues = true;
     rc = replace(c, &c->replaced, &c->cue);
     return rc == 0 ? captions_stream_write(c->f->txn, c->f->name, &c->stream) : rc;
+}
+
+static int add_cue(struct cue_fold *c)
+{
+    int rc = count_in_stream(c);
+    if (rc != VERDICT_OK) {
+        return rc;
+    }
+    rc = make_cue(c);
+    return rc == VERDICT_OK ? store_cue(c) : rc;
 }
 
 int captions_fold_cue(struct lifecycle_fold *f, const Weir__CaptionCue *m)
@@ -291,13 +309,162 @@ int captions_fold_cue(struct lifecycle_fold *f, const Weir__CaptionCue *m)
         return VERDICT_ORDER;
     }
     c.now_ms = f->channel != NULL ? read_source(&c, &source) : 0;
-    if (source.n_segments == 0) {
-        return VERDICT_NOT_FOUND;
+    return source.n_segments > 0 ? add_cue(&c) : VERDICT_NOT_FOUND;
+}
+
+/* --- Recognised speech --- */
+
+struct place {
+    uint64_t broadcast;
+    int64_t position_ms;
+};
+
+/* A date before the ring gets the ring's start. */
+static struct place place_of_date(const struct cue_fold *of, int64_t date_ms)
+{
+    struct cue_fold c = *of;
+    place_at(&c, time_of_date(c.source, date_ms));
+    return (struct place){c.cue.broadcast, c.cue.position_ms};
+}
+
+static bool is_valid_speech(const Weir__LiveSpeech *m)
+{
+    if (m->n_cues > SPEECH_LIVE_CUES_MAX || m->from_ms <= 0 || m->to_ms <= m->from_ms ||
+        m->to_ms > INT64_MAX / 2 || m->speech_ms > SPEECH_PIECE_MS_MAX) {
+        return false;
     }
-    int rc = count_in_stream(&c);
+    for (size_t i = 0; i < m->n_cues; i++) {
+        const Weir__CaptionCue *cue = m->cues[i];
+        if (cue->text[0] == '\0' || !cue_text_valid(cue->text) || cue->duration_ms == 0 ||
+            cue->duration_ms > CUE_DURATION_MS_MAX || cue->start_ms < m->from_ms ||
+            cue->start_ms >= m->to_ms) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Calls `visit` for these dates in each recording that has some of them. An utterance can cross a
+ * division. The earlier recording's range then exceeds its end. */
+static int each_range(const struct cue_fold *c, int64_t from_ms, int64_t to_ms,
+                      int (*visit)(const struct caption_track *track, struct speech_range range))
+{
+    const struct place from = place_of_date(c, from_ms), to = place_of_date(c, to_ms);
+    struct speech_range range = {from.position_ms, to.position_ms};
+    struct recording r;
+    const struct caption_track track = {.recording = &r, .language = c->m->language};
+    if (from.broadcast != to.broadcast) {
+        range.to_ms = from.position_ms + (to_ms - from_ms);
+        int rc = recording_load(c->f->txn, c->f->name, from.broadcast, &r);
+        if (rc == 0 && !r.deleted) {
+            rc = visit(&track, range);
+        }
+        if (rc != 0 && rc != WEIR_ENOTFOUND) {
+            return rc;
+        }
+        range = (struct speech_range){0, to.position_ms};
+    }
+    const int rc = recording_load(c->f->txn, c->f->name, to.broadcast, &r);
+    if (rc != 0) {
+        return rc == WEIR_ENOTFOUND ? 0 : rc;
+    }
+    return r.deleted ? 0 : visit(&track, range);
+}
+
+/* The server's times are too rough to tell which of its words lie in a cut. */
+static int refuse_if_cut(const struct caption_track *track, struct speech_range range)
+{
+    return speech_touches_cut(track->recording, range) ? VERDICT_FENCED : VERDICT_OK;
+}
+
+/* VERDICT_DUPLICATE: the speech at this date has its captions. */
+static int check_unheard(const struct cue_fold *c, int64_t date_ms)
+{
+    const struct place at = place_of_date(c, date_ms);
+    struct recording r = {.txn = c->f->txn, .channel = c->f->name, .id = at.broadcast};
+    const struct caption_track track = {.recording = &r, .language = c->m->language};
+    const int rc = heard_contains(&track, at.position_ms);
+    return rc == 1 ? VERDICT_DUPLICATE : rc;
+}
+
+/* Only the refusal of the first cue rejects the record, because the others follow a write. */
+static int add_spoken_cues(const struct cue_fold *blank, const Weir__LiveSpeech *m)
+{
+    bool has_written = false;
+    for (size_t i = 0; i < m->n_cues; i++) {
+        Weir__CaptionCue cue = *blank->m;
+        struct cue_fold c = *blank;
+        cue.text = m->cues[i]->text;
+        cue.start_ms = m->cues[i]->start_ms;
+        cue.duration_ms = m->cues[i]->duration_ms;
+        c.m = &cue;
+        int rc = check_unheard(&c, cue.start_ms);
+        if (rc == VERDICT_OK) {
+            rc = add_cue(&c);
+        }
+        if (rc < 0 || (rc != VERDICT_OK && rc != VERDICT_DUPLICATE && !has_written)) {
+            return rc;
+        }
+        has_written |= rc == VERDICT_OK;
+    }
+    return VERDICT_OK;
+}
+
+static int check_speech(const struct cue_fold *c, const Weir__LiveSpeech *m)
+{
+    if (llabs(time_of_date(c->source, m->to_ms) - c->now_ms) > CAPTION_DISTANCE_MS_MAX) {
+        return VERDICT_ORDER;
+    }
+    int rc = captions_find_author(c->f->txn, c->f->channel, m->language);
+    if (rc != 0) {
+        return rc == 1 ? VERDICT_PAUSED : rc;
+    }
+    rc = check_unheard(c, m->to_ms - SPEECH_HOLE_MS);
+    return rc == VERDICT_OK ? each_range(c, m->to_ms - m->speech_ms, m->to_ms, refuse_if_cut) : rc;
+}
+
+/* Players over HLS get only the languages that exist when they start. */
+static int announce_language(struct cue_fold *c)
+{
+    struct lifecycle_fold *f = c->f;
+    int rc = captions_find_author(f->txn, f->channel, c->m->language);
+    if (rc != 0) {
+        return rc == 1 ? VERDICT_PAUSED : rc;
+    }
+    rc = count_in_stream(c);
     if (rc != VERDICT_OK) {
         return rc;
     }
-    rc = make_cue(&c);
-    return rc == VERDICT_OK ? store_cue(&c) : rc;
+    f->channel->version++;
+    return captions_stream_write(f->txn, f->name, &c->stream);
+}
+
+int captions_fold_speech(struct lifecycle_fold *f, const Weir__LiveSpeech *m)
+{
+    struct source source = {0};
+    Weir__CaptionCue common = WEIR__CAPTION_CUE__INIT;
+    struct cue_fold c = {.f = f, .m = &common, .source = &source, .is_automatic = true};
+    const bool only_announces = m->to_ms == 0 && m->n_cues == 0;
+    if (!cue_language_valid(m->language) || (!only_announces && !is_valid_speech(m))) {
+        return VERDICT_MALFORMED;
+    }
+    common.language = m->language;
+    common.published = m->published;
+    c.now_ms = f->channel != NULL ? read_source(&c, &source) : 0;
+    if (source.n_segments == 0) {
+        return VERDICT_NOT_FOUND;
+    }
+    if (only_announces) {
+        return announce_language(&c);
+    }
+    int rc = check_speech(&c, m);
+    if (rc != VERDICT_OK) {
+        return rc;
+    }
+    rc = add_spoken_cues(&c, m);
+    if (rc != VERDICT_OK) {
+        return rc;
+    }
+    rc = each_range(&c, m->from_ms, m->to_ms, heard_add);
+    return rc == 0 ? transcription_count_live(f, m->speech_ms) : rc;
 }

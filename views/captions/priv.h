@@ -2,7 +2,7 @@
 #ifndef VIEWS_CAPTIONS_PRIV_H
 #define VIEWS_CAPTIONS_PRIV_H
 
-#include "views/captions/captions.h"
+#include "views/captions/speech.h"
 #include "views/captions/tables.h"
 #include "views/recording/priv.h"
 
@@ -21,6 +21,8 @@ int captions_minutes_from(const struct caption_track *track, int64_t ms, fold_it
 /* Closes `list`. */
 int captions_minute_write(const struct caption_track *track, int64_t ms, struct bytes *list);
 void captions_count(struct caption_track *track, const struct cue *cue, int64_t sign);
+/* VERDICT_LIMIT: the track or the cue's minute would be too large after `freed` bytes have gone. */
+int captions_check_room(const struct caption_track *track, const struct cue *cue, size_t freed);
 /* Both save the track. Removing an absent cue changes nothing. */
 int captions_insert(struct caption_track *track, const struct cue *cue);
 int captions_remove(struct caption_track *track, const struct cue *cue);
@@ -41,8 +43,32 @@ int captions_recent_delete(struct fold_txn *txn, const char *channel, const stru
 int captions_recent_copy(struct fold_txn *txn, const struct live_cue *cue, struct live_cue *ret);
 /* As its track has it. */
 struct cue captions_as_spoken(const struct live_cue *cue);
+/* 1: as captions_has_live_author. */
+int captions_find_author(struct fold_txn *txn, const struct lifecycle_channel *c,
+                         const char *language);
 
-/* --- live.c, upload.c --- */
+/* --- heard.c --- */
+/* 1: all of the range, or that position, needs no recognition. */
+int heard_covers(const struct caption_track *track, struct speech_range range);
+int heard_contains(const struct caption_track *track, int64_t ms);
+int heard_add(const struct caption_track *track, struct speech_range range);
+
+/* --- transcription.c --- */
+int transcription_fold_request(struct lifecycle_fold *f, const Weir__TranscriptionRequest *m);
+int transcription_fold_task(struct lifecycle_fold *f, const Weir__TaskStep *m);
+int transcription_fold_speech(struct lifecycle_fold *f, const Weir__RecordedSpeech *m);
+/* Adds to the recognised time of the running broadcast. */
+int transcription_count_live(struct lifecycle_fold *f, uint32_t ms);
+/* A person has replaced or deleted the track, which ends its task. */
+int transcription_on_replace(const struct caption_track *track);
+/* The recording is deleted, or in the trash. */
+int transcription_cancel_task(struct recording *r);
+/* It has left the trash. */
+int transcription_resume(struct recording *r);
+
+/* --- live.c, upload.c, edit.c --- */
+int captions_fold_edit(struct lifecycle_fold *f, const Weir__CaptionEdit *m);
+int captions_fold_speech(struct lifecycle_fold *f, const Weir__LiveSpeech *m);
 int captions_fold_cue(struct lifecycle_fold *f, const Weir__CaptionCue *m);
 int captions_fold_track(struct lifecycle_fold *f, const Weir__CaptionTrack *m);
 /* The same for an unfinished upload that has all its segments. */

@@ -4,7 +4,7 @@
 
 #include "views/captions/priv.h"
 
-enum { FLAG_OPEN = 1, FLAG_ERASED = 2 };
+enum { FLAG_OPEN = 1, FLAG_ERASED = 2, FLAG_AUTOMATIC = 4 };
 
 static int64_t take_number(struct cursor *c)
 {
@@ -20,6 +20,34 @@ static void put_numbers(struct bytes *b, const int64_t *numbers, size_t n)
 
 /* --- The stream --- */
 
+static void put_languages(struct bytes *b, const struct caption_languages *languages)
+{
+    unsigned automatic = 0;
+    for (unsigned i = 0; i < languages->n; i++) {
+        text_put(b, languages->tags[i]);
+        automatic |= (unsigned)languages->is_automatic[i] << i;
+    }
+    if (automatic != 0) {
+        text_put(b, "");
+        bytes_put_be16(b, (uint16_t)automatic);
+    }
+}
+
+static void take_languages(struct cursor *c, struct caption_languages *languages)
+{
+    while (cursor_left(c) > 0 && c->data[c->pos] != '\0' && languages->n < CAPTION_LANGUAGES_MAX) {
+        text_take(c, languages->tags[languages->n++], CUE_LANGUAGE_MAX + 1);
+    }
+    if (cursor_left(c) == 0) {
+        return;
+    }
+    (void)cursor_u8(c);
+    const unsigned automatic = cursor_be16(c);
+    for (unsigned i = 0; i < languages->n; i++) {
+        languages->is_automatic[i] = (automatic >> i & 1) != 0;
+    }
+}
+
 int captions_stream_read(struct fold_txn *txn, const char *channel, struct caption_stream *ret)
 {
     struct cursor c;
@@ -33,9 +61,7 @@ int captions_stream_read(struct fold_txn *txn, const char *channel, struct capti
     ret->version = take_number(&c);
     ret->second = take_number(&c);
     ret->in_second = take_number(&c);
-    while (cursor_left(&c) > 0 && ret->languages.n < CAPTION_LANGUAGES_MAX) {
-        text_take(&c, ret->languages.tags[ret->languages.n++], CUE_LANGUAGE_MAX + 1);
-    }
+    take_languages(&c, &ret->languages);
     return cursor_ok(&c) ? 0 : WEIR_ECORRUPT;
 }
 
@@ -47,9 +73,7 @@ int captions_stream_write(struct fold_txn *txn, const char *channel,
     struct bytes b;
     bytes_init(&b, LIFECYCLE_VALUE_MAX);
     put_numbers(&b, numbers, sizeof(numbers) / sizeof(numbers[0]));
-    for (unsigned i = 0; i < stream->languages.n; i++) {
-        text_put(&b, stream->languages.tags[i]);
-    }
+    put_languages(&b, &stream->languages);
     return view_put_bytes(txn, KEY(caption_streams, channel), &b);
 }
 
@@ -98,7 +122,8 @@ int captions_recent_write(struct fold_txn *txn, const char *channel, struct capt
     struct bytes b;
     bytes_init(&b, LIFECYCLE_VALUE_MAX);
     put_numbers(&b, numbers, sizeof(numbers) / sizeof(numbers[0]));
-    bytes_put_u8(&b, (cue->is_open ? FLAG_OPEN : 0) | (cue->is_erased ? FLAG_ERASED : 0));
+    bytes_put_u8(&b, (cue->is_open ? FLAG_OPEN : 0) | (cue->is_erased ? FLAG_ERASED : 0) |
+                         (cue->is_automatic ? FLAG_AUTOMATIC : 0));
     text_put(&b, cue->language);
     text_put(&b, cue->id);
     text_put(&b, cue->shown.text);
@@ -134,6 +159,7 @@ static int visit_slot(void *data, const struct stored_key *kv)
     uint8_t flags = cursor_u8(&c);
     cue.is_open = (flags & FLAG_OPEN) != 0;
     cue.is_erased = (flags & FLAG_ERASED) != 0;
+    cue.is_automatic = (flags & FLAG_AUTOMATIC) != 0;
     cue.language = text_borrow(&c);
     cue.id = text_borrow(&c);
     cue.shown.text = text_borrow(&c);
@@ -161,7 +187,39 @@ int captions_recent_copy(struct fold_txn *txn, const struct live_cue *cue, struc
     return ret->language != NULL && ret->id != NULL && ret->shown.text != NULL ? 0 : WEIR_ENOMEM;
 }
 
-/* --- The query --- */
+/* --- Queries --- */
+
+struct author_search {
+    const struct lifecycle_channel *channel;
+    const char *language;
+};
+
+static int is_recent_of_author(void *data, const struct live_cue *cue)
+{
+    const struct author_search *s = data;
+    return !cue->is_automatic && cue->since_ms == s->channel->since_ms &&
+           strcmp(cue->language, s->language) == 0 &&
+           cue->start_ms + CAPTION_AUTHOR_IDLE_MS > s->channel->end_us / 1000;
+}
+
+int captions_find_author(struct fold_txn *txn, const struct lifecycle_channel *c,
+                         const char *language)
+{
+    return captions_recent_each(txn, c->name, is_recent_of_author,
+                                &(struct author_search){c, language});
+}
+
+bool captions_has_live_author(struct views *views, const char *channel, const char *language)
+{
+    const struct lifecycle_channel *c = lifecycle_live(views, channel);
+    struct fold_txn *txn = NULL;
+    if (c == NULL || lifecycle_read_begin(views, channel, &txn) != 0) {
+        return false;
+    }
+    const int rc = captions_find_author(txn, c, language);
+    views_read_end(txn);
+    return rc == 1;
+}
 
 struct selection {
     const struct live_cue_query *query;

@@ -1,11 +1,13 @@
 #include "views/captions/tables.h"
 
+#include "proto/lifecycle.pb-c.h"
 #include "views/views.h"
 
 #define TRACK_PARTS(byte) CHANNEL_PART, BROADCAST_PART, FIXED_PART(byte), PART("language", TEXT)
 
 TABLE(caption_tracks, "C", "The size of a recording's captions in one language.",
-      .key = {TRACK_PARTS('t')}, .value = AS_CUSTOM("be64 cues, be64 bytes"),
+      .key = {TRACK_PARTS('t')},
+      .value = AS_CUSTOM("be64 cues, be64 bytes; from level 16 on also be32 checksum, u8 flags"),
       .with_channel = ERASED_BY("broadcast_delete"), .exported_as = "captions",
       .with_broadcast = DELETED(AFTER_CLIPS));
 
@@ -19,9 +21,18 @@ TABLE(caption_pieces, "C", "A piece of a track that is being uploaded.",
       .value = AS_CUSTOM("be64 upload, the next bytes of the list"),
       .with_channel = ERASED_BY("broadcast_delete"), .with_broadcast = DELETED(AT_ONCE));
 
+TABLE(caption_heard, "C", "The parts of a recording that need no recognition in one language.",
+      .key = {TRACK_PARTS('h')}, .value = AS_MESSAGE(heard_ranges),
+      .with_channel = ERASED_BY("broadcast_delete"), .with_broadcast = DELETED(AT_ONCE));
+
+TABLE(caption_transcriptions, "C", "The state of a recording's automatic captions.",
+      .key = {CHANNEL_PART, BROADCAST_PART, FIXED_PART('s')}, .value = AS_MESSAGE(transcription),
+      .with_channel = ERASED_BY("broadcast_delete"), .with_broadcast = DELETED(AT_ONCE));
+
 TABLE(caption_streams, "V", "The languages and the rate of a channel's live captions.",
       .key = {CHANNEL_PART},
-      .value = AS_CUSTOM("be64 since ms, cues, version, second and cues in it; the languages"),
+      .value = AS_CUSTOM("be64 since ms, cues, version, second and cues in it; the languages; "
+                         "if some are automatic, an empty one and be16 with a bit for each"),
       .with_channel = ERASED_FROM(VIEW_RULES_15));
 
 TABLE(caption_live_cues, "W", "One of a channel's newest live cues.",

@@ -2,8 +2,14 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/crc32c.h"
 #include "base/text/strbuf.h"
 #include "views/captions/priv.h"
+
+#define COUNTS_SIZE 16
+#define VALUE_SIZE  21
+
+enum { FLAG_AUTOMATIC = 1, FLAG_AUTHORED = 2, FLAG_CORRECTED = 4 };
 
 /* --- Languages --- */
 
@@ -23,6 +29,8 @@ static int add_language(void *data, const struct stored_key *kv)
     if (languages->n == CAPTION_LANGUAGES_MAX) {
         return WEIR_ECORRUPT;
     }
+    languages->is_automatic[languages->n] =
+        kv->value_len >= VALUE_SIZE && (kv->value[VALUE_SIZE - 1] & FLAG_AUTOMATIC) != 0;
     char *tag = languages->tags[languages->n++];
     return str_copy(tag, CUE_LANGUAGE_MAX + 1, stored_text(kv, "language")) ? 0 : WEIR_ECORRUPT;
 }
@@ -43,7 +51,20 @@ int captions_track(struct recording *r, const char *language, struct caption_tra
     }
     ret_track->n_cues = (int64_t)cursor_be64(&c);
     ret_track->bytes = (int64_t)cursor_be64(&c);
+    uint8_t flags = FLAG_AUTHORED;
+    if (cursor_left(&c) > 0) {
+        ret_track->checksum = cursor_be32(&c);
+        flags = cursor_u8(&c);
+    }
+    ret_track->is_automatic = (flags & FLAG_AUTOMATIC) != 0;
+    ret_track->is_authored = (flags & FLAG_AUTHORED) != 0;
+    ret_track->is_corrected = (flags & FLAG_CORRECTED) != 0;
     return cursor_ok(&c) ? 0 : WEIR_ECORRUPT;
+}
+
+uint64_t captions_revision(const struct caption_track *track)
+{
+    return (uint64_t)track->bytes << 32 | track->checksum;
 }
 
 int captions_track_begin(struct recording *r, const char *language, struct caption_track *ret)
@@ -59,11 +80,16 @@ int captions_track_begin(struct recording *r, const char *language, struct capti
 
 int captions_track_save(const struct caption_track *track)
 {
-    uint8_t value[16];
+    uint8_t value[VALUE_SIZE];
     store_be64(value, (uint64_t)track->n_cues);
     store_be64(value + 8, (uint64_t)track->bytes);
-    return view_write(track->recording->txn, TRACK_KEY(caption_tracks, track), value,
-                      sizeof(value));
+    store_be32(value + COUNTS_SIZE, track->checksum);
+    value[VALUE_SIZE - 1] = (track->is_automatic ? FLAG_AUTOMATIC : 0) |
+                            (track->is_authored ? FLAG_AUTHORED : 0) |
+                            (track->is_corrected ? FLAG_CORRECTED : 0);
+    struct fold_txn *txn = track->recording->txn;
+    const size_t len = fold_rules(txn) >= CAPTION_SPEECH_RULES ? VALUE_SIZE : COUNTS_SIZE;
+    return view_write(txn, TRACK_KEY(caption_tracks, track), value, len);
 }
 
 /* --- Cues --- */
@@ -98,8 +124,22 @@ int captions_minute_write(const struct caption_track *track, int64_t ms, struct 
 
 void captions_count(struct caption_track *track, const struct cue *cue, int64_t sign)
 {
+    uint8_t times[16];
+    store_be64(times, (uint64_t)cue->start_ms);
+    store_be64(times + 8, (uint64_t)cue->end_ms);
+    const uint32_t crc = crc32c(crc32c(0, times, sizeof(times)), cue->text, strlen(cue->text));
+    track->checksum = (uint32_t)(track->checksum + (sign * crc));
     track->n_cues += sign;
     track->bytes += sign * (int64_t)cue_size(cue);
+}
+
+int captions_check_room(const struct caption_track *track, const struct cue *cue, size_t freed)
+{
+    struct cursor minute;
+    const int rc = captions_minute_read(track, cue->start_ms, &minute);
+    const bool fits = (size_t)track->bytes + cue_size(cue) <= CAPTION_TRACK_BYTES_MAX + freed &&
+                      minute.len + cue_size(cue) <= CUE_MINUTE_BYTES_MAX + freed;
+    return rc == 0 && !fits ? VERDICT_LIMIT : rc;
 }
 
 int captions_insert(struct caption_track *track, const struct cue *cue)

@@ -61,8 +61,9 @@ static int delete_track(struct caption_track *track)
     rc = rc == 0 ? drop_keys(track, &caption_tracks) : rc;
     rc = rc == 0 ? drop_keys(track, &caption_cues) : rc;
     rc = rc == 0 ? drop_keys(track, &caption_pieces) : rc;
-    track->n_cues = track->bytes = 0;
-    return rc;
+    rc = rc == 0 ? drop_keys(track, &caption_heard) : rc;
+    *track = (struct caption_track){.recording = track->recording, .language = track->language};
+    return rc == 0 ? transcription_on_replace(track) : rc;
 }
 
 /* The next cue that has video. */
@@ -94,6 +95,7 @@ static int replace_track(struct caption_track *track, struct cursor list)
         return VERDICT_TOO_SHORT;
     }
     rc = delete_track(track);
+    track->is_authored = true;
     while (rc == 0 && has_cue) {
         struct bytes minute;
         int64_t first_ms = cue.start_ms;
@@ -161,7 +163,7 @@ int captions_fold_track(struct lifecycle_fold *f, const Weir__CaptionTrack *m)
     if (r.broadcast.ended_ms == 0) {
         return VERDICT_ORDER;
     }
-    f->outcome->changed_track = !m->more;
+    f->outcome->changed_track = f->outcome->changed_cues = !m->more;
     if (m->cues.len > 0) {
         return take_piece(f, &r, m);
     }

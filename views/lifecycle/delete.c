@@ -131,6 +131,7 @@ static int unlist(struct lifecycle_fold *f, struct recording *r)
     rc = rc == 0 ? recording_details_on_delete(r) : rc;
     rc = rc == 0 ? delete_at_once(r) : rc;
     rc = rc == 0 ? ladder_cancel_task(r) : rc;
+    rc = rc == 0 ? transcription_cancel_task(r) : rc;
     rc = rc == 0 ? recording_drop_pictures(r, 0, INT64_MAX) : rc;
     if (rc == 0 && lifecycle_is_upload(&r->broadcast)) {
         rc = upload_forget(f, r->id);

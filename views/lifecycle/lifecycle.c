@@ -74,6 +74,10 @@ static int fold_reservation(struct lifecycle_fold *f, const Weir__Reservation *m
     X(UPLOAD_END, 14, upload_fold_end, RESTORE_SPECIAL, EVENT_NONE, VIDEO_ANY)                     \
     X(CAPTION_CUE, 14, captions_fold_cue, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)                    \
     X(CAPTION_TRACK, 14, captions_fold_track, RESTORE_SPECIAL, EVENT_NONE, VIDEO_ANY)              \
+    X(CAPTION_EDIT, 16, captions_fold_edit, RESTORE_SPECIAL, EVENT_NONE, VIDEO_NONE)               \
+    X(LIVE_SPEECH, 16, captions_fold_speech, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)                 \
+    X(RECORDED_SPEECH, 16, transcription_fold_speech, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)        \
+    X(TRANSCRIPTION_REQUEST, 16, transcription_fold_request, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE) \
     X(POSITION_SET, 15, positions_fold_set, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)                  \
     X(POSITIONS_CLEAR, 16, positions_fold_clear, RESTORE_KEEP, EVENT_NONE, VIDEO_NONE)             \
     X(HISTORY_CHOICE, 16, positions_fold_choice, RESTORE_KEEP, EVENT_NONE, VIDEO_NONE)             \

@@ -307,6 +307,7 @@ struct lifecycle_outcome {
     bool more;          /* ... then another one must follow */
     bool removed;       /* a cut or a deletion: rendered answers are outdated */
     bool changed_track; /* its captions, added renditions, chapters or thumbnail have changed */
+    bool changed_cues;  /* by a cue, a file, a correction or recognition; not set by removals */
     bool discards;      /* files of the broadcast may no longer be needed */
     bool has_rendition; /* RenditionStart and PartCommitted */
     bool is_pending;    /* of a PartCommitted */

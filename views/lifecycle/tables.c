@@ -132,6 +132,8 @@ const struct view_table *const lifecycle_tables[] = {
     &caption_pieces,
     &caption_streams,
     &caption_live_cues,
+    &caption_heard,
+    &caption_transcriptions,
     &statistics_by_broadcast,
     &statistics_by_month,
     &follows_by_user,

@@ -5,6 +5,7 @@
 
 #include "base/backoff.h"
 #include "proto/messages.h"
+#include "views/captions/priv.h"
 #include "views/ladder/priv.h"
 #include "views/recording/priv.h"
 #include "views/stop/stop.h"
@@ -44,6 +45,8 @@ static const struct {
     [TASK_LADDER] = {VIEW_RULES_15, 10000},
     [TASK_ERASE_THUMBNAIL] = {VIEW_RULES_15, 10000},
     [TASK_CONFIRM_USERS] = {VIEW_RULES_16, 10000},
+    [TASK_TRANSCRIBE] = {VIEW_RULES_16, 10000},
+    [TASK_LISTEN] = {VIEW_RULES_16, 4000},
 };
 
 uint32_t task_lease_ms(enum task_kind kind)
@@ -89,7 +92,8 @@ static void release(Weir__Task *t, const Weir__TaskStep *m, int64_t now_ms)
     t->due_ms = 0;
     if (!t->again && m->step != TASK_YIELDED) {
         /* The holder of a source chooses the pause: a camera may return after a night. */
-        uint64_t max_ms = m->kind == TASK_PULL ? RETRY_FIRST_MS : RETRY_MAX_MS;
+        const bool is_live = m->kind == TASK_PULL || m->kind == TASK_LISTEN;
+        uint64_t max_ms = is_live ? RETRY_FIRST_MS : RETRY_MAX_MS;
         t->error = m->error;
         t->due_ms = now_ms + (int64_t)backoff(RETRY_FIRST_MS, t->failures++, max_ms);
     }
@@ -161,6 +165,9 @@ int task_fold(struct lifecycle_fold *f, const Weir__TaskStep *m)
     }
     if (m->kind == TASK_LADDER) {
         return ladder_fold_task(f, m);
+    }
+    if (m->kind == TASK_TRANSCRIBE) {
+        return transcription_fold_task(f, m);
     }
     return fold_step(f, m);
 }

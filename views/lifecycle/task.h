@@ -53,6 +53,8 @@ enum task_kind {
     TASK_ERASE_THUMBNAIL, /* the uploaded image of a deleted recording */
     /* From rules level 16 on. */
     TASK_CONFIRM_USERS, /* channel "sso": asks the SSO provider about its accounts */
+    TASK_TRANSCRIBE,    /* makes the captions of a recording from its speech */
+    TASK_LISTEN,        /* the same for a live stream */
     TASK_KINDS
 };
 enum task_step {

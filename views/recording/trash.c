@@ -1,5 +1,6 @@
 /* The trash. A recording in it stays stored like any other, so its replicas are repaired and backed
  * up. Only the queries for viewers omit it. */
+#include "views/captions/priv.h"
 #include "views/ladder/priv.h"
 #include "views/origin/priv.h"
 #include "views/recording/priv.h"
@@ -53,6 +54,7 @@ static int put(struct lifecycle_fold *f, struct recording *r, const Weir__Broadc
     int rc = view_set(r->txn, KEY(recording_trash, r->channel, r->id), true);
     rc = rc == 0 ? stop_export(f, r) : rc;
     rc = rc == 0 ? ladder_cancel_task(r) : rc;
+    rc = rc == 0 ? transcription_cancel_task(r) : rc;
     return rc == 0 ? recording_note_removal(f, r->id) : rc;
 }
 
@@ -65,7 +67,8 @@ static int restore(struct recording *r, const Weir__BroadcastTrash *m)
         return VERDICT_FENCED;
     }
     r->broadcast.trash = (struct lifecycle_trash){0};
-    return view_delete(r->txn, KEY(recording_trash, r->channel, r->id));
+    const int rc = view_delete(r->txn, KEY(recording_trash, r->channel, r->id));
+    return rc == 0 ? transcription_resume(r) : rc;
 }
 
 int recording_fold_trash(struct lifecycle_fold *f, const Weir__BroadcastTrash *m)

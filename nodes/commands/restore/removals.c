@@ -8,6 +8,7 @@
 #include "proto/messages.h"
 #include "views/accounts/accounts.h"
 #include "views/accounts/private.h"
+#include "views/captions/captions.h"
 #include "views/recording/collections.h"
 #include "views/upload/upload.h"
 
@@ -95,6 +96,30 @@ int restore_broadcast_info(const struct later_record *l)
     kept.broadcast_id = m->broadcast_id;
     kept.category = info.category;
     return keep_unless_exempt(l, m->broadcast_id, &kept.base);
+}
+
+static bool exempts_captions(const struct later_record *l, uint64_t broadcast)
+{
+    char text[sizeof("0123456789abcdef")];
+    (void)snprintf(text, sizeof(text), "%016" PRIx64, broadcast);
+    return restore_exempts(l, text) || restore_exempts(l, channel_of(l));
+}
+
+int restore_caption_track(const struct later_record *l)
+{
+    const Weir__CaptionTrack *m = l->body;
+    return m->cues.len == 0 && !exempts_captions(l, m->broadcast_id) ? RESTORE_KEEP : RESTORE_UNDO;
+}
+
+int restore_caption_edit(const struct later_record *l)
+{
+    Weir__CaptionEdit kept = *(const Weir__CaptionEdit *)l->body;
+    if (kept.text[0] != '\0' || exempts_captions(l, kept.broadcast_id) ||
+        !views_support(l->then, VIEW_LIFECYCLE, channel_of(l), CAPTION_SPEECH_RULES)) {
+        return RESTORE_UNDO;
+    }
+    kept.ignores_old_text = true;
+    return restore_keep_rewritten(l, &kept.base);
 }
 
 /* The DETAIL_x that the edit empties, of those that `then` has. */

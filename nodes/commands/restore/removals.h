@@ -11,6 +11,8 @@ int restore_broadcast_info(const struct later_record *later);
 int restore_recording_edit(const struct later_record *later);
 int restore_collection_edit(const struct later_record *later);
 int restore_collection_delete(const struct later_record *later);
+int restore_caption_track(const struct later_record *later);
+int restore_caption_edit(const struct later_record *later);
 int restore_upload_end(const struct later_record *later);
 /* For an event that is not deleted. A narrower `visibility` stays too. */
 int restore_event_edit(const struct later_record *later);

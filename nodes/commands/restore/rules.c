@@ -365,15 +365,6 @@ static int broadcast_trash(const struct later_record *l)
     return m->restore ? RESTORE_KEEP : remove_recording(l, m->broadcast_id, RESTORE_KEEP);
 }
 
-/* Deleted text stays deleted, unless the operator exempts its recording. */
-static int caption_track(const struct later_record *l)
-{
-    const Weir__CaptionTrack *m = l->body;
-    char id[ID_SIZE];
-    return keep_if(m->cues.len == 0 && !restore_exempts(l, id_text(m->broadcast_id, id)) &&
-                   !restore_exempts(l, channel_of(l)));
-}
-
 /* 0.4 has no record with this effect. */
 static int removal_of_level_15(const struct later_record *l)
 {
@@ -463,6 +454,8 @@ static int task_step(const struct later_record *l)
     case TASK_SWEEP_FOLLOWS:
     case TASK_FORGET_FOLLOWS:
     case TASK_CONFIRM_USERS:
+    case TASK_TRANSCRIBE:
+    case TASK_LISTEN:
         return RESTORE_UNDO;
     default:
         return keep_if(!is_undeleted_user(l, channel_of(l)) &&
@@ -711,7 +704,8 @@ static const struct {
     {LIFECYCLE(BROADCAST_DELETE), broadcast_delete},
     {LIFECYCLE(BROADCAST_TRASH), broadcast_trash},
     {LIFECYCLE(STATISTICS_ERASE), statistics_erase},
-    {LIFECYCLE(CAPTION_TRACK), caption_track},
+    {LIFECYCLE(CAPTION_TRACK), restore_caption_track},
+    {LIFECYCLE(CAPTION_EDIT), restore_caption_edit},
     {LIFECYCLE(COPIES_CUT), removal_of_level_15},
     {LIFECYCLE(CHAPTER_DELETE), removal_of_level_15},
     {LIFECYCLE(CLIP_DELETE), clip_delete},
