@@ -60,7 +60,8 @@ for (const language of Object.keys(languageNames()).filter((code) => code !== 'e
     const { problems, refusals, apiErrors, chatErrors } = english.t;
     const inEnglish = [problems, refusals, apiErrors, chatErrors].flatMap(Object.values);
     const noTexts = [ENGLISH, t.unknownProblem, ...inEnglish];
-    const lacksText = (code) => !(code in t.uploadRefusals) && noTexts.includes(explain(why(code)));
+    const hasOwnText = (code) => code in t.uploadRefusals || code in t.captionRefusals;
+    const lacksText = (code) => !hasOwnText(code) && noTexts.includes(explain(why(code)));
     assert.deepEqual(
       [...codes].filter((code) => !NOT_IN_FORMS.includes(code) && lacksText(code)),
       [],
