@@ -68,7 +68,7 @@ declare -A PACKAGES=(
         libffmpeg-nvenc-dev libva-dev busybox
         python3-confluent-kafka python3-kafka haproxy iptables python3-gi gir1.2-gst-rtsp-server-1.0
         gstreamer1.0-libav gstreamer1.0-plugins-good gstreamer1.0-plugins-bad
-        gstreamer1.0-plugins-ugly"
+        gstreamer1.0-plugins-ugly pocketsphinx pocketsphinx-en-us pocketsphinx-testdata"
     [webkit]="webkit2gtk-driver xvfb xauth gstreamer1.0-libav gstreamer1.0-plugins-good
         gstreamer1.0-plugins-bad"
     [trial]="curl ffmpeg jq iproute2 git"
@@ -81,7 +81,8 @@ declare -A PACKAGES=(
     [players]="mpv vlc-bin vlc-plugin-base streamlink gstreamer1.0-tools gstreamer1.0-libav
         gstreamer1.0-plugins-base gstreamer1.0-plugins-good gstreamer1.0-plugins-bad"
     [bench]="curl iptables e2fsprogs iproute2 nginx libnginx-mod-rtmp libnginx-mod-nchan nats-server
-        nghttp2-client wrk chromium librdkafka-dev"
+        nghttp2-client wrk chromium librdkafka-dev
+        pocketsphinx pocketsphinx-en-us pocketsphinx-testdata"
 )
 # Other systems have a libraft that Weir can't use; consensus/libraft.cmake downloads this one.
 [ "$(system_release)" != debian-12 ] || PACKAGES[compiler]+=" libraft-dev"
