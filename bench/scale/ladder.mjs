@@ -18,7 +18,9 @@ const MBIT = 3;
 const SOURCE_VIEWERS = 40;
 const LOWER_VIEWERS = 4; // of each quality
 const CALM_MS = 5000;
-const USABLE = 0.7; // the share of the cores that a worker can count on
+// The share of the cores that a ladder may need. A worker that has stepped down while its qualities
+// resumed returns to its preset only if it is idle for almost half of the time.
+const USABLE = 0.4;
 const RESTORE_MS_MAX = 180_000;
 
 /** Returns a function that tells whether the worker has stepped down to its cheap preset. It must
