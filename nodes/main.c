@@ -22,6 +22,7 @@
 #include "media/input/rerun/process.h"
 #include "media/input/sound/alert.h"
 #include "media/input/sound/process.h"
+#include "media/input/speech/process.h"
 #include "media/input/srt/receiver.h"
 #include "media/input/whip/receiver.h"
 #include "media/package/mp4_worker.h"

@@ -17,6 +17,7 @@
     ROW(CONVERT, "convert", 2048, 1800, OOM_JOB, file_convert_main(memory, argument))              \
     ROW(HASHER, "hasher", 2048, 10, OOM_SHARED, hasher_main(memory))                               \
     ROW(CAPTIONS, "captions", 1024, 5, OOM_JOB, caption_file_main(memory, argument))               \
+    ROW(UTTERANCES, "utterances", 1024, 10, OOM_JOB, speech_process_main(memory))                  \
     ROW(PICTURE, "picture", 1024, 5, OOM_JOB, media_picture_main(memory, picture_convert))         \
     ROW(LOGO, "logo", 1024, 5, OOM_JOB, media_picture_main(memory, logo_convert))                  \
     ROW(EMOTE, "emote", 1024, 5, OOM_JOB, media_picture_main(memory, emote_convert))               \
