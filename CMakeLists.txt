@@ -99,15 +99,18 @@ function(weir_folder_sources ret_sources)
 endfunction()
 
 # weir_embed_text(TARGET SYMBOL FILE...): the files, one after the other, as one C string.
+# SYMBOL_len has its length, so a file may also be binary.
 function(weir_embed_text target symbol)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${ARGN})
   set(bytes "")
   foreach(path ${ARGN})
     file(READ ${path} hex HEX)
-    string(REGEX REPLACE "(..)" "0x\\1," more "${hex}")
+    string(REGEX REPLACE "(..)" "'\\\\x\\1'," more "${hex}")
     string(APPEND bytes "${more}")
   endforeach()
-  file(CONFIGURE OUTPUT ${symbol}.c CONTENT "const char ${symbol}[] = {${bytes}0};\n")
+  file(CONFIGURE OUTPUT ${symbol}.c CONTENT "#include <stddef.h>
+const char ${symbol}[] = {${bytes}0};
+const size_t ${symbol}_len = sizeof(${symbol}) - 1;\n")
   target_sources(${target} PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/${symbol}.c)
 endfunction()
 

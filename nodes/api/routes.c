@@ -25,6 +25,7 @@ extern const struct endpoint api_address[], api_artwork[], api_asyncapi[], api_a
 extern const struct endpoint api_chat_send[], api_chatters[], api_code_login[];
 extern const struct endpoint api_multitrack[], api_proxy_check[];
 extern const struct endpoint api_alert_design[], api_alert_files[];
+extern const struct endpoint api_automatic_captions[];
 
 const struct endpoint *const api_routes[] = {
     api_site,
@@ -61,6 +62,7 @@ const struct endpoint *const api_routes[] = {
     api_playback,
     api_supporters,
     api_settings,
+    api_automatic_captions,
     api_restream,
     api_pull,
     api_emotes,

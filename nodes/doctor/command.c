@@ -52,12 +52,13 @@ static const struct doctor_check checks[] = {
     {"sso", doctor_check_sso, .if_late = LATE_NETWORK},
     {"payments", doctor_check_payments, .if_late = LATE_NETWORK},
     {"bucket", doctor_check_bucket, .if_late = LATE_NETWORK},
+    {"speech", doctor_check_speech, .if_late = LATE_NETWORK},
     {"backup", doctor_check_backup, .if_late = LATE_NETWORK},
     {"backup", doctor_check_backup_unit, .if_late = LATE_SYSTEMD, .keeps_root = true},
 };
 #define SUBJECTS                                                                                   \
     "config, cluster, ports, dns, certificates, site, clocks, disk, limits, encoders, mail, "      \
-    "sso, payments, bucket, backup"
+    "sso, payments, bucket, speech, backup"
 #define N_CHECKS (sizeof(checks) / sizeof(checks[0]))
 
 /* --- Arguments --- */

@@ -94,6 +94,7 @@ void doctor_check_sso_provider(struct doctor *d);
 void doctor_check_sso(struct doctor *d);
 void doctor_check_payments(struct doctor *d);
 void doctor_check_bucket(struct doctor *d);
+void doctor_check_speech(struct doctor *d);
 void doctor_check_backup(struct doctor *d);
 void doctor_check_backup_unit(struct doctor *d);
 

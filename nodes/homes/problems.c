@@ -11,9 +11,9 @@
 const char *problem_kind_name(enum problem_kind kind)
 {
     static const char *const names[PROBLEM_KINDS] = {
-        [PROBLEM_COPIES] = "copies", [PROBLEM_DAMAGE] = "damage",    [PROBLEM_DISK] = "disk",
-        [PROBLEM_FOLD] = "fold",     [PROBLEM_LINK] = "link",        [PROBLEM_PROCESS] = "process",
-        [PROBLEM_PROXY] = "proxy",   [PROBLEM_RECOVERY] = "recovery"};
+        [PROBLEM_COPIES] = "copies", [PROBLEM_DAMAGE] = "damage",     [PROBLEM_DISK] = "disk",
+        [PROBLEM_FOLD] = "fold",     [PROBLEM_LINK] = "link",         [PROBLEM_PROCESS] = "process",
+        [PROBLEM_PROXY] = "proxy",   [PROBLEM_RECOVERY] = "recovery", [PROBLEM_SPEECH] = "speech"};
     return names[kind];
 }
 
@@ -148,6 +148,15 @@ void problems_add_proxy(struct problems *list, const char *address, const char *
     (void)str_shorten(p.subject, sizeof(p.subject), "%s", id);
     (void)str_shorten(p.text, sizeof(p.text), "recent requests from %s show that %s; %.*s", address,
                       text, n_without_stop, advice);
+    add(list, &p);
+}
+
+void problems_add_speech(struct problems *list, const char *host, const char *what,
+                         const char *remedy)
+{
+    struct problem p = {.kind = PROBLEM_SPEECH};
+    (void)str_shorten(p.subject, sizeof(p.subject), "%s", host);
+    (void)str_shorten(p.text, sizeof(p.text), "the speech server %s %s; %s", host, what, remedy);
     add(list, &p);
 }
 

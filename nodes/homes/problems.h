@@ -19,7 +19,7 @@
 #define PROBLEMS_VALID_NS    UINT64_C(10000000000)
 
 /* PROBLEM_RECOVERY is no fault. It explains why a node that works leads nothing. Nor is
- * PROBLEM_COPIES or PROBLEM_PROXY a fault of the node that reports it. */
+ * PROBLEM_COPIES, PROBLEM_PROXY or PROBLEM_SPEECH a fault of the node that reports it. */
 enum problem_kind {
     PROBLEM_COPIES,
     PROBLEM_DAMAGE,
@@ -29,6 +29,7 @@ enum problem_kind {
     PROBLEM_PROCESS,
     PROBLEM_PROXY,
     PROBLEM_RECOVERY,
+    PROBLEM_SPEECH,
     PROBLEM_KINDS
 };
 #define PROBLEMS_MAX (PROBLEM_KINDS * PROBLEMS_OF_KIND_MAX)
@@ -66,6 +67,9 @@ void problems_add_link(struct problems *list, const char *peer, uint16_t port, c
 /* The last three are of net/proxy/faults.h. */
 void problems_add_proxy(struct problems *list, const char *address, const char *id,
                         const char *text, const char *advice);
+/* `what` and `remedy` are of a `struct speech_fault`. */
+void problems_add_speech(struct problems *list, const char *host, const char *what,
+                         const char *remedy);
 
 /* Both append the attachment of a ClusterDescribe. An empty list withdraws the last report. */
 void problems_put_report(const struct problems *list, const char *node, struct bytes *out);

@@ -60,6 +60,9 @@ static json_t *own_json(const struct config *c)
     own = json_with_field(own, "accounts.watch_history", json_integer(c->accounts_watch_history));
     own = json_with_field(own, "accounts.watch_history_days",
                           json_integer(c->accounts_watch_history_days));
+    /* Each machine may have a speech server of its own. */
+    own = json_with_field(own, "speech.url", json_integer(c->speech_url[0] != '\0'));
+    own = json_with_field(own, "speech.send_protected", json_integer(c->speech_send_protected));
     return own;
 }
 

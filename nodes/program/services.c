@@ -38,6 +38,7 @@
 #include "nodes/services/pictures/pictures.h"
 #include "nodes/services/recorder/recorder.h"
 #include "nodes/services/relays/relays.h"
+#include "nodes/services/speech/speech.h"
 #include "nodes/services/store_routes.h"
 #include "store/bucket.h"
 #include "views/accounts/restored.h"
@@ -300,6 +301,7 @@ static const struct service shared[] = {
     {"http_client", FRONT, http_client_start, .close = http_client_stop},
     {"store_cluster", FRONT, store_cluster_start, .close = store_cluster_stop},
     {"views", FRONT, views_start, .stop = views_stop},
+    {"speech", FRONT, speech_start, .close = speech_stop},
     {"holding", FRONT, holding_start, .stop = holding_stop},
     {"journals", FRONT, journals_start, .close = journals_stop},
     {"relays", FRONT, relays_start, .close = relays_stop},

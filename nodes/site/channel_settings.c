@@ -85,6 +85,21 @@ static int normalise_track(const struct node *node, struct setting_value *value,
     return 0;
 }
 
+static int normalise_auto_captions(const struct node *node, struct setting_value *value,
+                                   struct error *err)
+{
+    static const char *const words[][2] = {
+        {"", ""}, {"off", ""}, {"default", ""}, {"recordings", "recordings"}, {"live", "live"}};
+    (void)node;
+    for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
+        if (strcasecmp(value->text, words[i][0]) == 0) {
+            (void)snprintf(value->text, sizeof(value->text), "%s", words[i][1]);
+            return 0;
+        }
+    }
+    return error_set(err, WEIR_EINVAL, "expected off, recordings or live");
+}
+
 /* A flag that is on stores since when, in ms. */
 static int normalise_since(const struct node *node, struct setting_value *value, struct error *err)
 {
@@ -173,6 +188,8 @@ const struct channel_setting channel_settings[] = {
     {RESTREAM_TRACK_SETTING, SETTING_LINE, 20, API_OWNER, .normalise = normalise_track,
      .has_own_form = true, .rules = VIEW_RULES_16},
     {"chat_off", SETTING_FLAG, 1, API_OWNER, .is_public = true, .rules = VIEW_RULES_16},
+    {AUTO_CAPTIONS_SETTING, SETTING_LINE, 20, API_EDITOR, .normalise = normalise_auto_captions,
+     .has_own_form = true, .rules = VIEW_RULES_16},
     {0},
 };
 

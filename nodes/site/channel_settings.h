@@ -12,6 +12,7 @@
 #include "views/record.h"
 
 #define SETTING_BYTES_MAX      8000
+#define AUTO_CAPTIONS_SETTING  "auto_captions"
 #define RECORDED_TRACK_SETTING "recorded_track"
 #define RESTREAM_TRACK_SETTING "restream_track"
 

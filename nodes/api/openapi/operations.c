@@ -28,6 +28,7 @@ static const struct operation audiences[] = {
 };
 
 static const struct operation captions[] = {
+    OPERATION("GET", "/api/channels/NAME/captions/automatic", "getAutomaticCaptions"),
     OPERATION("POST", "/api/channels/NAME/captions", "addLiveCue"),
     OPERATION("GET", "/api/channels/NAME/broadcasts/ID/captions", "listCaptions"),
     OPERATION("GET", "/api/channels/NAME/broadcasts/ID/captions/LANGUAGE", "getCaptions"),

@@ -99,6 +99,7 @@ const char *problems_json_first_fault(const json_t *problems)
         const char *kind = field(problem, "kind");
         if (strcmp(kind, problem_kind_name(PROBLEM_RECOVERY)) != 0 &&
             strcmp(kind, problem_kind_name(PROBLEM_PROXY)) != 0 &&
+            strcmp(kind, problem_kind_name(PROBLEM_SPEECH)) != 0 &&
             strcmp(kind, problem_kind_name(PROBLEM_COPIES)) != 0) {
             return field(problem, "text");
         }

@@ -12,6 +12,7 @@
 #include "nodes/detour/monitor.h"
 #include "nodes/runtime/children/child.h"
 #include "nodes/services/forwarding/isolation.h"
+#include "nodes/services/speech/speech.h"
 #include "nodes/site/secrets/keyring.h"
 #include "views/snapshot/snapshots.h"
 #include "views/stop/stop.h"
@@ -239,6 +240,7 @@ void condition_problems(const struct node *node, struct problems *list)
     }
     add_recovery(list, node->config);
     add_proxy_problems(list, env_now_ns(node->env));
+    speech_add_problem(node, list);
 }
 
 static bool is_set(enum condition_gauge which)

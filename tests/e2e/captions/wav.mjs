@@ -27,7 +27,7 @@ export function samplesOf(wav) {
   assert.equal(wav.toString('latin1', 0, 4) + wav.toString('latin1', 8, 12), 'RIFFWAVE');
   assert.equal(wav.readUInt32LE(4), wav.length - 8, 'the length of the file');
   const chunks = {};
-  for (let at = 12; at < wav.length; ) {
+  for (let at = 12; at < wav.length;) {
     const length = wav.readUInt32LE(at + 4);
     assert.ok(at + 8 + length <= wav.length, 'the length of a chunk');
     chunks[wav.toString('latin1', at, at + 4)] = wav.subarray(at + 8, at + 8 + length);

@@ -112,7 +112,7 @@ describe('without a node', () => {
     const config = stopped();
     const before = fs.readdirSync(dir);
     const found = await doctor(config, '');
-    for (const subject of ['dns', 'certificates', 'site', 'mail', 'sso', 'payments', 'bucket']) {
+    for (const subject of 'dns certificates site mail sso payments bucket speech'.split(' ')) {
       assert.match(found, new RegExp(`^unused ${subject}:`, 'm'));
     }
     assert.match(found, /^good config: node n1 accepts/m);

@@ -27,6 +27,13 @@ weir_test(relay_changes SOURCES services/test_relay_changes.c
   PKGS jansson LIBS -Wl,--wrap=call_serve,--wrap=call_home,--wrap=call_reply,--wrap=call_fail
   -Wl,--wrap=homes_serves,--wrap=confirmation_now_us,--wrap=env_random_u64
   -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc)
+weir_test(speech_cues SOURCES site/test_transcript.c
+  DEPS nodes/shared store media views net clients/log proto log config base)
+weir_test(speech_queue SOURCES services/test_speech_queue.c
+  DEPS nodes/shared store media views net clients/log proto log config base
+  PKGS libuv LIBS -Wl,--wrap=call_serve,--wrap=call_reply,--wrap=await_fanout)
+weir_fuzz(speech_response SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/text/speech_response.c
+  DEPS nodes/shared store media views net clients/log proto log config base)
 weir_test(children SOURCES runtime/test_children.c LIBS virtual_env ${fake_process}
   DEPS nodes/shared media/input media proto base)
 weir_test(disk_forecast SOURCES runtime/test_disk_forecast.c

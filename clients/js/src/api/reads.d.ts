@@ -70,6 +70,7 @@ export interface Reads {
   '/api/channels/*/broadcasts/*/ladder': A.RecordingLadder;
   '/api/channels/*/broadcasts/*/timeline': A.Overview;
   '/api/channels/*/calendar': A.CalendarAddress;
+  '/api/channels/*/captions/automatic': A.AutomaticCaptions;
   '/api/channels/*/chat/overlay': A.AlertList;
   '/api/channels/*/chatters': A.ChatterList;
   '/api/channels/*/clips': A.ClipPage;

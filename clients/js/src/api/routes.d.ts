@@ -246,7 +246,8 @@ export interface Routes {
     alert_gift?: string; alert_gift_text?: string; alert_tip?: string; alert_tip_text?: string;
     alert_raid?: string; alert_raid_text?: string; tier1_name?: string; tier1_text?: string;
     tier2_name?: string; tier2_text?: string; tier3_name?: string; tier3_text?: string;
-    recorded_track?: string; restream_track?: string; chat_off?: boolean }, A.ChannelForm];
+    recorded_track?: string; restream_track?: string; chat_off?: boolean; auto_captions?: string },
+    A.ChannelForm];
   'PUT /api/admin/channels/*/storage': [{ quota_mib?: number; retain_days?: number;
     retain_mib?: number; clips?: boolean }, A.StorageUse];
   'PUT /api/admin/channels/*/suspension': [{ reason?: string }, object];
@@ -313,7 +314,7 @@ export interface Routes {
     alert_gift_text?: string; alert_tip?: string; alert_tip_text?: string; alert_raid?: string;
     alert_raid_text?: string; tier1_name?: string; tier1_text?: string; tier2_name?: string;
     tier2_text?: string; tier3_name?: string; tier3_text?: string; recorded_track?: string;
-    restream_track?: string; chat_off?: boolean }, A.ChannelForm];
+    restream_track?: string; chat_off?: boolean; auto_captions?: string }, A.ChannelForm];
   'PUT /api/channels/*/storage': [{ retain_days?: number; retain_mib?: number; clips?: boolean },
     A.StorageUse];
   'PUT /api/channels/*/trash/*': [Empty, object];

@@ -39,6 +39,11 @@ const CHAT_AND_ALERTS: Listed = [
   /weir channel [gs]et .*\.out: adds "(chat_off off|alert_\w+)"$/,
 ];
 
+const AUTOMATIC_CAPTIONS: Listed = [
+  'Editors can switch automatic captions on.',
+  /weir channel [gs]et .*\.out: adds "auto_captions"$/,
+];
+
 const PLAN_WITH_BUDGET: Listed = [
   'The estimate is for a new site, whose small audiences share fewer qualities.',
   /plan --streams .*: adds " ?media\.encode_budget = auto"$/,
@@ -60,6 +65,7 @@ const INTENDED_SINCE_04: Listed[] = [
   CORRECTED_COSTS,
   FLUID_FRAMES,
   CHAT_AND_ALERTS,
+  AUTOMATIC_CAPTIONS,
   REVALIDATED_DESCRIPTION,
   MANAGED_ACCOUNTS,
   RULES_OF_HLS,
@@ -143,6 +149,7 @@ const INTENDED_SINCE_05: Listed[] = [
   CORRECTED_COSTS,
   FLUID_FRAMES,
   CHAT_AND_ALERTS,
+  AUTOMATIC_CAPTIONS,
   REVALIDATED_DESCRIPTION,
   MANAGED_ACCOUNTS,
   ['The owner chooses audio tracks.', /weir channel [gs]et .*: adds .*(recorded|restream)_track/],
