@@ -52,7 +52,9 @@ static void put_subtitles(const struct playlist_variant *v, struct bytes *out)
 {
     bytes_printf(out, "#EXT-X-MEDIA:TYPE=SUBTITLES,GROUP-ID=\"text\",");
     if (v->language != NULL && text_ok(v->language)) {
-        bytes_printf(out, "NAME=\"%s\",LANGUAGE=\"%s\",AUTOSELECT=YES,", v->language, v->language);
+        bytes_printf(out, "NAME=\"%s%s\",LANGUAGE=\"%s\",AUTOSELECT=YES,%s", v->language,
+                     v->is_automatic ? " (auto)" : "", v->language,
+                     v->is_automatic ? "CHARACTERISTICS=\"public.machine-generated\"," : "");
     } else {
         bytes_printf(out, "NAME=\"Captions\",LANGUAGE=\"" UNKNOWN_LANGUAGE "\",");
     }

@@ -36,6 +36,7 @@ struct playlist_variant {
     unsigned track;          /* of PLAYLIST_AUDIO; 0 is the default */
     const char *language;    /* of those alternatives; NULL: unknown */
     const char *video_range; /* "PQ" or "HLG"; NULL: SDR */
+    bool is_automatic;       /* of PLAYLIST_SUBTITLES: speech recognition has made them */
 };
 
 struct playlist_master {

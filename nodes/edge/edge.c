@@ -8,6 +8,7 @@
 #include "nodes/edge/listings/kept.h"
 #include "nodes/edge/listings/profiles.h"
 #include "nodes/edge/listings/streams.h"
+#include "nodes/edge/listings/transcript.h"
 #include "nodes/edge/site/page.h"
 #include "nodes/services/forwarding/forward.h"
 #include "nodes/services/viewers/steering.h"
@@ -440,8 +441,12 @@ static const struct endpoint endpoints[] = {
     VIDEO_ROW("/hls/NAME/ID/clip-CLIP/video.mp4", UNCACHED, NULL, "video/mp4", "a clip as a file"),
     {0},
 };
-static const struct endpoint *const tables[] = {endpoints, collection_endpoints,
-                                                edge_offer_endpoints, edge_event_endpoints, NULL};
+static const struct endpoint *const tables[] = {endpoints,
+                                                collection_endpoints,
+                                                edge_offer_endpoints,
+                                                edge_event_endpoints,
+                                                edge_transcript_endpoints,
+                                                NULL};
 
 static int add_routes(struct edge *e, struct error *err)
 {

@@ -42,6 +42,9 @@ uint64_t captions_revision(const struct caption_track *track);
 int captions_languages(const struct recording *r, struct caption_languages *ret_languages);
 /* After WEIR_ENOTFOUND, *ret_track is an empty track. */
 int captions_track(struct recording *r, const char *language, struct caption_track *ret_track);
+/* The same with figures only of the cues that overlap a clip's span; NULL: of all. */
+int captions_track_within(struct recording *r, const char *language,
+                          const struct recording_span *clip, struct caption_track *ret_track);
 typedef int (*caption_cb)(void *data, const struct cue *cue);
 /* The cues that overlap these positions, by their start. */
 int captions_between(const struct caption_track *track, int64_t from_ms, int64_t to_ms,

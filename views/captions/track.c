@@ -212,3 +212,22 @@ int captions_between(const struct caption_track *track, int64_t from_ms, int64_t
     int rc = captions_minutes_from(track, from_ms - CUE_DURATION_MS_MAX, visit_minute, &w);
     return rc < 0 ? rc : w.rc;
 }
+
+static int count_cue(void *track, const struct cue *cue)
+{
+    captions_count(track, cue, 1);
+    return 0;
+}
+
+int captions_track_within(struct recording *r, const char *language,
+                          const struct recording_span *clip, struct caption_track *ret_track)
+{
+    const int rc = captions_track(r, language, ret_track);
+    if (rc != 0 || clip == NULL) {
+        return rc;
+    }
+    ret_track->n_cues = ret_track->bytes = 0;
+    ret_track->checksum = 0;
+    return captions_between(ret_track, clip->from.position_us / 1000, clip->to.position_us / 1000,
+                            count_cue, ret_track);
+}

@@ -1,6 +1,7 @@
 /* Lists, replaces and deletes the tracks of a recording. */
 #include <ctype.h>
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -11,16 +12,23 @@
 #include "nodes/api/limits.h"
 #include "nodes/api/pictures/conversion.h"
 #include "nodes/runtime/json/build.h"
+#include "nodes/services/video/caption_json.h"
 
 #define SAMPLE_BYTES_ENOUGH 16
 
-/* The last word of the path. False: the request was answered, or its client has gone. */
-static bool read_language(struct api_request *req, char ret_tag[CUE_LANGUAGE_MAX + 1])
+bool captions_language_of_path(struct api_request *req, char ret_tag[CUE_LANGUAGE_MAX + 1])
 {
+    static const char before[] = "/captions/";
+    char word[CUE_LANGUAGE_MAX + 2]; /* a longer one stays too long */
     if (req->ex == NULL) {
         return api_check(req, WEIR_ECLOSED, "captions");
     }
-    return captions_read_language(req, strrchr(http_path(req->ex), '/') + 1, ret_tag);
+    /* The channel may be named "captions" too. */
+    const char *path = strstr(http_path(req->ex), "/broadcasts/");
+    const char *at = path != NULL ? strstr(path, before) : NULL;
+    at = at != NULL ? at + strlen(before) : "";
+    (void)snprintf(word, sizeof(word), "%.*s", (int)strcspn(at, "/"), at);
+    return captions_read_language(req, word, ret_tag);
 }
 
 /* --- Reading --- */
@@ -35,8 +43,7 @@ static int add_track(struct recording *r, const char *language, json_t *list)
     json_t *path =
         json_sprintf("/api/channels/%s/broadcasts/%016" PRIx64 "/captions/%s%s", r->channel, r->id,
                      language, recording_in_trash(r) ? "?trash=1" : "");
-    json_t *item = JSON_OBJECT(JSON_TEXT("language", language), JSON_INT("cues", track.n_cues),
-                               JSON_TAKE("download", path));
+    json_t *item = json_with_field(caption_track_json(&track), "download", path);
     return json_array_append_new(list, item) == 0 ? 0 : WEIR_ENOMEM;
 }
 
@@ -78,21 +85,21 @@ static void get_tracks(struct api_request *req)
 static void get_track(struct api_request *req)
 {
     char language[CUE_LANGUAGE_MAX + 1];
-    if (read_language(req, language)) {
+    if (captions_language_of_path(req, language)) {
         captions_download(req, language);
     }
 }
 
 /* --- Changing --- */
 
-static bool require_ended(struct api_request *req)
+bool captions_require_ended(struct api_request *req, uint32_t rules)
 {
     struct lifecycle_broadcast b;
     int rc = lifecycle_broadcast(req->views, req->name, node_id_parse(req->id), &b);
     if (api_check(req, rc, "broadcast") && b.ended_ms == 0) {
         api_error(req, 409, "live", "the broadcast is still running; try again after its end");
     }
-    return !req->answered && api_require_rules(req, VIEW_LIFECYCLE, req->name, VIEW_RULES_14);
+    return !req->answered && api_require_rules(req, VIEW_LIFECYCLE, req->name, rules);
 }
 
 struct track_upload {
@@ -211,7 +218,7 @@ static bool require_most_cues(struct api_request *req, const struct track_upload
 /* The process is not trusted: the fold checks its list. */
 static bool read_track(struct api_request *req, ProtobufCBinaryData result, struct track_upload *u)
 {
-    if (!read_language(req, u->language)) {
+    if (!captions_language_of_path(req, u->language)) {
         return false;
     }
     if (!caption_report_parse(result.data, result.len, &u->report)) {
@@ -244,7 +251,8 @@ static void put_track(struct api_request *req)
     if (encoding != NULL && !encoding_name_valid(encoding)) {
         API_MALFORMED(req, "encoding", "expected a name such as windows-1250");
     }
-    if (req->answered || !read_language(req, language) || !require_ended(req)) {
+    if (req->answered || !captions_language_of_path(req, language) ||
+        !captions_require_ended(req, VIEW_RULES_14)) {
         return;
     }
     char argument[ENCODING_NAME_MAX + 2];
@@ -269,7 +277,7 @@ static void delete_track(struct api_request *req)
     Weir__CaptionTrack m = WEIR__CAPTION_TRACK__INIT;
     m.broadcast_id = node_id_parse(req->id);
     m.language = language;
-    if (read_language(req, language) && require_ended(req) &&
+    if (captions_language_of_path(req, language) && captions_require_ended(req, VIEW_RULES_14) &&
         api_submit(req, "captions", VIEW_LIFECYCLE, req->name, &m.base, 0)) {
         api_reply(req, 200, JSON_OBJECT(JSON_TEXT("id", language), JSON_FLAG("deleted", true)));
     }

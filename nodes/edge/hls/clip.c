@@ -4,12 +4,14 @@
 #include <stdio.h>
 
 #include "media/package/rendition.h"
+#include "net/json/grow.h"
 #include "nodes/edge/hls/bitrates.h"
 #include "nodes/edge/hls/demand.h"
 #include "nodes/edge/hls/options.h"
 #include "nodes/edge/hls/seams.h"
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/listings/reader.h"
+#include "nodes/services/video/caption_json.h"
 #include "nodes/services/video/recording_json.h"
 #include "nodes/services/viewers/unconfirmed.h"
 #include "nodes/site/audience/paywall.h"
@@ -222,6 +224,15 @@ void edge_api_clips(const struct endpoint_call *call)
     edge_answer_json(ex, list_reader_mark(&l.reader, answer));
 }
 
+static json_t *tracks_json(struct views *views, const char *channel, const struct clip *clip)
+{
+    struct recording r;
+    const int rc = recording_open(views, channel, clip->broadcast, &r);
+    json_t *tracks = rc == 0 ? caption_tracks_json(&r, &clip->span) : NULL;
+    recording_close(&r);
+    return tracks;
+}
+
 void edge_api_clip(const struct endpoint_call *call)
 {
     struct http_exchange *ex = call->ex;
@@ -234,6 +245,7 @@ void edge_api_clip(const struct endpoint_call *call)
     if (rc != 0) {
         edge_fail(ex, rc, "clip");
     } else {
-        edge_answer_json(ex, clip_json(views, channel, &clip));
+        json_t *json = clip_json(views, channel, &clip);
+        edge_answer_json(ex, json_with_field(json, "captions", tracks_json(views, channel, &clip)));
     }
 }

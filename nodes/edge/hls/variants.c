@@ -349,10 +349,10 @@ static void add_audio(struct entries *e, const char *name, uint8_t track)
     }
 }
 
-static void add_subtitles(struct entries *e, const char *name, const char *language)
+static struct playlist_variant *add_subtitles(struct entries *e, const char *name)
 {
     const enum edge_form form = e->master->options->is_tv ? EDGE_FORM_TV : EDGE_FORM_STORED;
-    add_entry(e, PLAYLIST_SUBTITLES, e->master->prefix, name, form)->language = language;
+    return add_entry(e, PLAYLIST_SUBTITLES, e->master->prefix, name, form);
 }
 
 static void add_muxed(struct entries *e, const struct edge_variant *v, enum edge_form form)
@@ -417,7 +417,7 @@ static void add_renditions(struct entries *e)
     for (const struct edge_variant *v = m->list; v < m->list + m->n; v++) {
         const struct rendition what = rendition_of(v->rendition->name);
         if (what.kind == RENDITION_CAPTIONS) {
-            add_subtitles(e, v->rendition->name, NULL);
+            (void)add_subtitles(e, v->rendition->name);
         } else if (!is_tv && audio == NULL) {
             add_muxed(e, v, EDGE_FORM_STORED);
         } else if (has_video(v)) {
@@ -475,7 +475,9 @@ static void add_texts(struct entries *e)
     for (unsigned i = 0; i < texts->languages.n; i++) {
         char name[EDGE_RENDITION_MAX + 1];
         (void)snprintf(name, sizeof(name), "%s%s", texts->prefix, texts->languages.tags[i]);
-        add_subtitles(e, name, texts->languages.tags[i]);
+        struct playlist_variant *entry = add_subtitles(e, name);
+        entry->language = texts->languages.tags[i];
+        entry->is_automatic = texts->languages.is_automatic[i];
     }
 }
 

@@ -9,6 +9,7 @@
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/listings/kept.h"
 #include "nodes/homes/homes.h"
+#include "nodes/services/video/caption_json.h"
 #include "nodes/services/video/recording_json.h"
 #include "nodes/services/viewers/unconfirmed.h"
 #include "nodes/site/audience/right.h"
@@ -170,7 +171,8 @@ void edge_api_timeline(const struct endpoint_call *call)
                    env_now_ns(e->node->env) / KEPT_NS);
     struct http_body *body = edge_kept_find(&e->kept, name, state);
     if (body == NULL) {
-        body = edge_json_body(add_published(timeline_json(e->node, &r), e->node, &r));
+        json_t *timeline = add_published(timeline_json(e->node, &r), e->node, &r);
+        body = edge_json_body(json_with_field(timeline, "captions", caption_tracks_json(&r, NULL)));
         if (body != NULL) {
             edge_kept_add(&e->kept, name, state, body);
         }

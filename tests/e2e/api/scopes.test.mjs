@@ -15,6 +15,7 @@ const REACH = {
   title: 'POST /api/channels/NAME',
   videos: `DELETE broadcasts/ID, GET broadcasts/ID/captions, GET broadcasts/ID/captions/LANGUAGE,
     PUT broadcasts/ID/captions/LANGUAGE, DELETE broadcasts/ID/captions/LANGUAGE,
+    POST broadcasts/ID/captions/LANGUAGE/cues,
     PUT broadcasts/ID/chapters, DELETE broadcasts/ID/chapters, PUT broadcasts/ID/details,
     GET broadcasts/ID/export, POST broadcasts/ID/export, GET broadcasts/ID/ladder,
     PUT broadcasts/ID/thumbnail, DELETE broadcasts/ID/thumbnail, PUT broadcasts/ID/title,

@@ -25,7 +25,7 @@ export const STATED = [
   [/audience\S* password$/, text('AUDIENCE_PASSWORD_MAX')],
   [/(signup|confirm|password) password$/, text('PASSWORD_MAX', characters, ['😀'])],
   [/ email$/, limit('EMAIL_MAX', (size) => `${textOf(size - 12)}@example.org`)],
-  [/captions text$/, text('CUE_TEXT_MAX')],
+  [/(captions|cues) text$/, text('CUE_TEXT_MAX')],
   [/captions id$/, text('CAPTION_ID_MAX')],
   [/captions language$|^PUT .* LANGUAGE$/, limit('CUE_LANGUAGE_MAX', (n) => `de-${textOf(n - 3)}`)],
   [/captions duration_ms$/, number('CUE_DURATION_MS_MAX')],

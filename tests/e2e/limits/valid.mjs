@@ -107,6 +107,8 @@ const VALUES = [
   [/ (ID|broadcast)$/, the('broadcast')],
   [/ WORD$/, the('category')],
   [/ LANGUAGE$/, 'de'],
+  [/cues start_ms$/, 1000],
+  [/cues end_ms$/, 2000],
   [/chapters at_ms$/, 0],
   [/details date$/, '1998-07-31'],
   [/ audio_track$/, 1],
@@ -169,6 +171,7 @@ const VALUES = [
 /** Optional members without which a request fails, or does nothing. */
 const ALSO_SENT = [
   [/ID\/details$/, ['date']],
+  [/LANGUAGE\/cues$/, ['start_ms', 'end_ms']],
   [/bulk\/audience$/, ['password']],
   [/^POST .*admin\/groups$/, ['owner']],
   [/signup$|^P.*NAME\/audience|^(POST|PUT|DELETE) \/api\/me(\/payout|\/email)?$/, ['password']],
@@ -205,7 +208,7 @@ const NEEDED = [
   [/^POST \/api\/admin\/webhooks$/, 'noSiteWebhooks'],
   [/\/end$/, 'live'],
   [/NAME\/captions$/, 'cue'],
-  [/captions\/LANGUAGE$/, 'captions'],
+  [/captions\/LANGUAGE(\/cues)?$|\/transcript$/, 'captions'],
   [/^PUT .*ID\/(title|details|chapters)$/, 'finished'],
 ];
 
