@@ -405,6 +405,31 @@ static void feed_captions(uint64_t broadcast, unsigned op, unsigned bits)
     feed_message(&m);
 }
 
+static void feed_speech(uint64_t broadcast, unsigned op, unsigned bits)
+{
+    Weir__LifecycleRecord m = WEIR__LIFECYCLE_RECORD__INIT;
+    Weir__LiveSpeech live = WEIR__LIVE_SPEECH__INIT;
+    Weir__CaptionCue cue = WEIR__CAPTION_CUE__INIT, *cues = &cue;
+    Weir__CaptionEdit edit = WEIR__CAPTION_EDIT__INIT;
+    Weir__TranscriptionRequest request = WEIR__TRANSCRIPTION_REQUEST__INIT;
+    live.language = edit.language = request.language = text_end;
+    live.from_ms = cue.start_ms = edit.start_ms = (int64_t)(bits >> 3) * 2000;
+    live.speech_ms = cue.duration_ms = (bits & 7) * 1000;
+    live.to_ms = edit.end_ms = live.from_ms + live.speech_ms;
+    cue.text = text_demo;
+    live.cues = &cues;
+    live.n_cues = bits & 1;
+    edit.broadcast_id = broadcast;
+    edit.old_start_ms = edit.start_ms;
+    edit.old_text = (bits & 1) != 0 ? text_demo : edit.old_text;
+    edit.text = (bits & 2) != 0 ? text_one : edit.text;
+    request.broadcasts = &broadcast;
+    request.n_broadcasts = 1;
+    const ProtobufCMessage *bodies[] = {&live.base, &edit.base, &request.base};
+    record_set_body(&m.base, bodies[op % 3]);
+    feed_message(&m);
+}
+
 static int count_follow(void *n, const char *other, int64_t since_ms)
 {
     (void)other;
@@ -525,6 +550,7 @@ static void feed_step(unsigned op, unsigned bits)
     }
     if (op >= 112 && op < 120) {
         feed_captions(newest, op, bits);
+        feed_speech(newest, op, bits);
         return;
     }
     if (op >= 120) {

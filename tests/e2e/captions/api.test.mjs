@@ -139,8 +139,10 @@ test('cuts, exports, the trash and clips cover cues', async () => {
   assert.equal(file, 'WEBVTT\n\n00:00:15.000 --> 00:00:16.000\nEnde\n\n');
   assert.match((await mara.send('GET', `${tracks}/de?times=export`)).file, /00:13.000 -->/);
   const exported = await (await mara.owner.api('GET', '/api/me/export')).json();
+  const { revision } = exported.channel_data.mara.captions[0];
+  const track = { language: 'de', cues: 1, automatic: false, corrected: false, revision };
   assert.deepEqual(exported.channel_data.mara.captions, [
-    { language: 'de', cues: 1, download: `/api/channels/mara${tracks}/de` },
+    { ...track, download: `/api/channels/mara${tracks}/de` },
   ]);
   await mara.must('PUT', `/trash/${film.broadcast}`);
   assert.equal((await mara.send('GET', `${tracks}/de`)).status, 404);
@@ -148,7 +150,7 @@ test('cuts, exports, the trash and clips cover cues', async () => {
     .mara;
   const download = `${tracks}/de?trash=1`;
   assert.deepEqual(trash[0].captions, [
-    { language: 'de', cues: 1, download: `/api/channels/mara${download}` },
+    { ...track, download: `/api/channels/mara${download}` },
   ]);
   assert.equal((await mara.send('GET', download)).file, file);
   const outside = `/hls/mara/${film.broadcast}/text-de/seg-3.vtt`;

@@ -516,6 +516,17 @@ static void captions__stay_deleted_but_are_not_replaced(void **state)
     assert_int_equal(later(VIEW_LIFECYCLE, "mara", &m.base), RESTORE_UNDO);
 }
 
+static void cues__stay_deleted_but_are_not_corrected(void **state)
+{
+    Weir__CaptionEdit m = WEIR__CAPTION_EDIT__INIT;
+    (void)state;
+    assert_int_equal(later(VIEW_LIFECYCLE, "mara", &m.base), RESTORE_UNDO);
+    feed_rules(&then, VIEW_LIFECYCLE, VIEW_RULES_16);
+    assert_int_equal(later(VIEW_LIFECYCLE, "mara", &m.base), RESTORE_KEEP);
+    m.text = message_text("new");
+    assert_int_equal(later(VIEW_LIFECYCLE, "mara", &m.base), RESTORE_UNDO);
+}
+
 static void sso__keeps_its_locks_and_its_setting(void **state)
 {
     Weir__SsoState lock = WEIR__SSO_STATE__INIT;
@@ -653,6 +664,7 @@ int main(void)
         WITH_VIEWS(removed_chapters__stay_removed_if_the_release_can_do_that),
         WITH_VIEWS(event__keeps_each_of_its_removals),
         WITH_VIEWS(personal_data__is_erased_but_not_added),
+        WITH_VIEWS(cues__stay_deleted_but_are_not_corrected),
         cmocka_unit_test_setup_teardown(captions__stay_deleted_but_are_not_replaced, open_then,
                                         close_then),
         WITH_VIEWS(sso__keeps_its_locks_and_its_setting),

@@ -9,6 +9,8 @@ weir_test(upload SOURCES ../upload/test_upload.c lifecycle_feed.c
   DEPS views clients/log log proto config base)
 weir_test(views_captions SOURCES ../captions/test_captions.c lifecycle_feed.c
   DEPS views clients/log log proto config base)
+weir_test(views_speech SOURCES ../captions/test_speech.c lifecycle_feed.c
+  DEPS views clients/log log proto config base)
 weir_test(views_details SOURCES ../recording/test_details.c lifecycle_feed.c
   DEPS views clients/log log proto config base)
 weir_test(views_origin SOURCES ../origin/test_origin.c lifecycle_feed.c

@@ -140,15 +140,35 @@ static void settled_text__is_rendered_once(void **state)
     assert_int_equal(n_renderings, 1);
 }
 
+static void automatic_text__is_marked_in_master_playlists(void **state)
+{
+    Weir__LiveSpeech m = WEIR__LIVE_SPEECH__INIT;
+    Weir__CaptionCue cue = WEIR__CAPTION_CUE__INIT, *cues = &cue;
+    (void)state;
+    cue.text = message_text("hallo");
+    cue.start_ms = m.from_ms = FEED_START_MS + 1000;
+    cue.duration_ms = 1000;
+    m.language = message_text("de");
+    m.to_ms = m.from_ms + 1000;
+    m.cues = &cues;
+    m.n_cues = 1;
+    feed_rules(&f, CAPTION_SPEECH_RULES);
+    OK(feed_message(&f, &m.base));
+    for (unsigned i = 0; i < 2; i++) {
+        const char *text = get(i == 0 ? "master.m3u8" : "vod/" BROADCAST ".m3u8", 200);
+        assert_has(text, "NAME=\"en\",LANGUAGE=\"en\",AUTOSELECT=YES,URI");
+        assert_has(text, "NAME=\"de (auto)\",LANGUAGE=\"de\",AUTOSELECT=YES,"
+                         "CHARACTERISTICS=\"public.machine-generated\",URI");
+    }
+}
+
 int main(void)
 {
 #define T(test) cmocka_unit_test_setup_teardown(test, begin, edge_teardown)
     const struct CMUnitTest tests[] = {
-        T(live_text__lasts_as_long_as_its_stream),
-        T(live_text__is_reported_and_reports),
-        T(playlists_without_parts__have_delta_updates),
-        T(cue__is_served_only_with_its_broadcast),
-        T(settled_text__is_rendered_once),
+        T(live_text__lasts_as_long_as_its_stream), T(automatic_text__is_marked_in_master_playlists),
+        T(live_text__is_reported_and_reports),     T(playlists_without_parts__have_delta_updates),
+        T(cue__is_served_only_with_its_broadcast), T(settled_text__is_rendered_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
