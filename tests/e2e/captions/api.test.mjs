@@ -149,9 +149,7 @@ test('cuts, exports, the trash and clips cover cues', async () => {
   const { trash } = (await (await mara.owner.api('GET', '/api/me/export')).json()).channel_data
     .mara;
   const download = `${tracks}/de?trash=1`;
-  assert.deepEqual(trash[0].captions, [
-    { ...track, download: `/api/channels/mara${download}` },
-  ]);
+  assert.deepEqual(trash[0].captions, [{ ...track, download: `/api/channels/mara${download}` }]);
   assert.equal((await mara.send('GET', download)).file, file);
   const outside = `/hls/mara/${film.broadcast}/text-de/seg-3.vtt`;
   await until('the trash', async () => (await relay.fetch(outside)).status === 410);

@@ -10,7 +10,7 @@ const API = '/api/channels/mara';
 const VTT = 'WEBVTT\n\n00:01.000 --> 00:03.000\nHelo\n\n00:15.000 --> 00:16.000\nThe end\n';
 let cluster, node, relay, mara, film, video;
 before(async () => {
-  cluster = await Cluster.start(`${SMALL}media.ladder = none\nmedia.grace_ms = 500`, undefined, 1);
+  cluster = await Cluster.start(`${SMALL}media.ladder = none\nmedia.grace_ms = 3000`, undefined, 1);
   [node] = cluster.nodes;
   relay = await Relay.start(cluster);
   mara = await captionStudio(cluster, 'mara');

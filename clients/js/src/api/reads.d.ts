@@ -69,12 +69,14 @@ export interface Reads {
   '/api/channels/*/broadcasts/*/export': A.ExportJob;
   '/api/channels/*/broadcasts/*/ladder': A.RecordingLadder;
   '/api/channels/*/broadcasts/*/timeline': A.Overview;
+  '/api/channels/*/broadcasts/*/transcript': A.Transcript;
   '/api/channels/*/calendar': A.CalendarAddress;
   '/api/channels/*/captions/automatic': A.AutomaticCaptions;
   '/api/channels/*/chat/overlay': A.AlertList;
   '/api/channels/*/chatters': A.ChatterList;
   '/api/channels/*/clips': A.ClipPage;
   '/api/channels/*/clips/*': A.Clip;
+  '/api/channels/*/clips/*/transcript': A.Transcript;
   '/api/channels/*/collections': A.CollectionList;
   '/api/channels/*/collections/*': A.Collection;
   '/api/channels/*/earnings': A.Earnings;

@@ -134,6 +134,8 @@ export interface Routes {
   'POST /api/channels/*/audience-preview': [{ audience: 'public' | 'unlisted' | 'password' |
     'users' | 'invited' | 'subscribers'; tier?: number; password?: string; guests?: Array<string>;
     groups?: Array<string>; broadcast?: string }, A.AudiencePreview];
+  'POST /api/channels/*/broadcasts/*/captions/*/cues': [{ old_start_ms?: number;
+    old_text?: string; start_ms?: number; end_ms?: number; text: string }, A.Cue];
   'POST /api/channels/*/broadcasts/*/export': [Empty, A.ExportJob];
   'POST /api/channels/*/broadcasts/*/views': [Empty, object];
   'POST /api/channels/*/bulk/delete': [{ broadcasts: Array<string>; only_trashed?: boolean;
