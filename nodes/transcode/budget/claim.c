@@ -201,15 +201,23 @@ static struct extremes extremes_of(const struct claim *c, uint32_t bits)
 }
 
 /* Nothing shows how many viewers a quality has. But if a small one serves viewers, a request for a
- * still smaller one is no reason to assume that they all need that. */
-static unsigned main_of(const struct claim *c, uint32_t claimed, uint32_t serving)
+ * still smaller one is no reason to assume that they all need that. Nor is a refusal of both. */
+static void update_established(struct claim *c, uint32_t watched, uint32_t serving)
 {
     uint32_t small = 0;
     for (unsigned id = 1; id < WIRE_RENDITIONS; id++) {
         small |= (uint32_t)offer_is_small(&c->what[id]) << id;
     }
-    const unsigned established = extremes_of(c, serving & small).largest;
-    return established != 0 ? established : extremes_of(c, claimed).smallest;
+    if ((serving & small) != 0) {
+        c->established = extremes_of(c, serving & small).largest;
+    } else if ((watched >> c->established & 1) == 0) {
+        c->established = 0;
+    }
+}
+
+static unsigned main_of(const struct claim *c, uint32_t claimed)
+{
+    return c->established != 0 ? c->established : extremes_of(c, claimed).smallest;
 }
 
 static double factor_of(const struct claim *c, const struct claim_scale *of_node, uint64_t now_ms)
@@ -229,12 +237,15 @@ void claim_describe(struct claim *c, uint32_t running, const struct claim_scale 
     const uint32_t viewers = audience_of(c, now_ms);
     /* A refused quality is unlisted, so one that never pauses can't wait for a request. */
     const uint32_t wanted = watched | (viewers > 0 ? fixed : 0);
-    const uint32_t serving = watched & running & ~c->inherited & ~(1U << copy);
-    const unsigned main_id = main_of(c, watched != 0 ? watched : wanted, serving);
+    update_established(c, watched, watched & running & ~c->inherited & ~(1U << copy));
+    const unsigned main_id = main_of(c, watched != 0 ? watched : wanted);
+    /* The previous worker may have been refused these. Later, `running` is this node's decision. */
+    const uint32_t doubtful = c->was_described ? 0 : c->inherited;
+    c->was_described = true;
     *ret_stream = (struct allocation_stream){.viewers = viewers,
                                              .decoding_millicores =
                                                  (uint32_t)(c->decoding_millicores * factor),
-                                             .running = running};
+                                             .running = running & ~doubtful};
     for (unsigned id = 1; id < WIRE_RENDITIONS; id++) {
         struct allocation_quality *q = &ret_stream->qualities[id];
         q->millicores = (uint32_t)(rendition_cost(&c->what[id]) * factor);

@@ -26,9 +26,11 @@ struct claim_scale {
 struct claim {
     struct rendition what[WIRE_RENDITIONS];
     uint32_t encoded, on_demand;
-    uint32_t linked;    /* in instant mode */
-    uint32_t inherited; /* claimed at the previous worker, and not requested since */
+    uint32_t linked;      /* in instant mode */
+    uint32_t inherited;   /* claimed at the previous worker, and not requested since */
+    unsigned established; /* the last main quality that has served viewers; 0: none */
     bool has_copy, has_audience;
+    bool was_described;
     uint32_t decoding_millicores; /* estimated */
     uint32_t target_ms;
     uint64_t watched_until_ms[WIRE_RENDITIONS];

@@ -410,6 +410,68 @@ static void successor_of_a_worker__keeps_the_small_quality_that_has_the_viewers(
     }
 }
 
+static void main_quality__returns_before_a_smaller_one_that_was_refused(void **state)
+{
+    (void)state;
+    begin(16000, 1);
+    t.plan = &long_plan;
+    struct worker *w = add(500, SMALL);
+    run(10);
+    w->requested = SMALL | TINY;
+    run(4);
+    w->requested = SMALL;
+    struct worker *larger = add(5000, SMALL);
+    run(60);
+    assert_int_equal(w->grant.held, SMALL | TINY);
+    larger->requested = 0;
+    for (unsigned s = 0; s < 120 && w->grant.held == (SMALL | TINY); s += 2) {
+        run(2);
+    }
+    assert_int_equal(w->grant.refused, TINY);
+}
+
+/* The viewers of the refused one have moved down by then. */
+static void smaller_quality_that_has_replaced_the_main_one__keeps_its_place(void **state)
+{
+    const struct claim_scale unmeasured = {0};
+    struct allocation_stream s;
+    struct claim c;
+    (void)state;
+    claim_init(&c, &long_plan, &(struct claim_start){.on_demand = ALL, .paused = ALL}, 0);
+    claim_see_watch(&c, &(struct wire_watch){.requested = SMALL | TINY}, 0);
+    claim_describe(&c, SMALL, &unmeasured, 0, &s);
+    assert_int_equal(s.qualities[__builtin_ctz(SMALL)].use, USE_MAIN);
+    claim_describe(&c, TINY, &unmeasured, 0, &s);
+    assert_int_equal(s.qualities[__builtin_ctz(TINY)].use, USE_MAIN);
+}
+
+static void successor_of_a_worker__ends_no_watched_quality_for_one_that_was_refused(void **state)
+{
+    (void)state;
+    begin(16000, 2);
+    t.plan = &long_plan;
+    struct worker *w = add_with(&(struct claim_start){.on_demand = ALL}, 0);
+    w->viewers = 500;
+    w->requested = BOTH;
+    run(60);
+    assert_int_equal(w->grant.refused, TINY);
+    assert_int_equal(w->changes, 1);
+}
+
+/* Without that margin, each change of the costs could end or start it. */
+static void inherited_quality__counts_as_running_once_it_is_granted(void **state)
+{
+    struct allocation_stream s;
+    struct claim c;
+    (void)state;
+    claim_init(&c, &long_plan, &(struct claim_start){.on_demand = ALL}, 0);
+    claim_see_watch(&c, &(struct wire_watch){.requested = BOTH}, 0);
+    claim_describe(&c, ALL, &(struct claim_scale){0}, CLAIM_UNKNOWN_MS, &s);
+    assert_int_equal(s.running, BOTH);
+    claim_describe(&c, ALL, &(struct claim_scale){0}, CLAIM_UNKNOWN_MS, &s);
+    assert_int_equal(s.running, ALL);
+}
+
 /* Costs vary by 5 % in both directions, on nodes of many sizes. */
 static void smaller_qualities__cause_no_flapping(void **state)
 {
@@ -471,6 +533,11 @@ int main(void)
                                   end),
         cmocka_unit_test_teardown(smaller_quality_that_runs__leaves_the_main_one_its_rank, end),
         cmocka_unit_test(successor_of_a_worker__keeps_the_small_quality_that_has_the_viewers),
+        cmocka_unit_test_teardown(main_quality__returns_before_a_smaller_one_that_was_refused, end),
+        cmocka_unit_test(smaller_quality_that_has_replaced_the_main_one__keeps_its_place),
+        cmocka_unit_test_teardown(
+            successor_of_a_worker__ends_no_watched_quality_for_one_that_was_refused, end),
+        cmocka_unit_test(inherited_quality__counts_as_running_once_it_is_granted),
         cmocka_unit_test(smaller_qualities__cause_no_flapping),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
