@@ -193,7 +193,8 @@ static enum cli_exit check_fit(const struct plan_report *r)
                         plan_limit_table[r->limits.first].meaning);
     }
     double homes = fmin(p->layout.fronts, PLAN_HOMES * p->layout.partitions);
-    if (p->demand.front_cores > (p->layout.relays > 0 ? homes : p->layout.fronts) ||
+    double loop_cores = p->demand.front_cores - p->demand.front_io_cores;
+    if (loop_cores > (p->layout.relays > 0 ? homes : p->layout.fronts) ||
         p->demand.shard_cores > p->layout.log_nodes * p->layout.shards) {
         return cli_fail(CLI_FAILED, "the given cluster is too small for the site; "
                                     "leave out --nodes and --partitions to get one that fits");

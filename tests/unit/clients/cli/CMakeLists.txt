@@ -1,7 +1,8 @@
 weir_test(cli SOURCES test_cli.c DEPS nodes/commands clients/cli config base PKGS jansson)
 weir_test(commands SOURCES test_commands.c LIBS broker_harness
   DEPS nodes/commands clients/cli nodes/broker clients/log log proto config base PKGS libuv)
-weir_test(cli_plan SOURCES test_plan.c DEPS clients/cli nodes/homes clients/log log config base LIBS m)
+weir_test(cli_plan SOURCES test_plan.c
+  DEPS nodes/commands clients/cli nodes/homes clients/log log config base PKGS jansson LIBS m)
 weir_test(cli_replicas SOURCES test_replicas.c
   DEPS clients/cli clients/blocking clients/log log proto config base
   LIBS -Wl,--wrap=ask_all,--wrap=blocking_sleep)

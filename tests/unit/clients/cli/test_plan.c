@@ -4,10 +4,13 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
+#include "clients/cli/cli.h"
 #include "clients/cli/plan/amount.h"
 #include "clients/cli/plan/limit.h"
 #include "clients/cli/plan/probe.h"
@@ -607,6 +610,37 @@ static void limits__of_loops_omit_the_work_of_other_threads(void **state)
     assert_near(demand_of(site, costs, 3).front_cores, busy_cores);
 }
 
+/* Runs `weir plan` with these arguments. A stream takes 10 ms a second at its homes, half of it on
+ * their loops. All other costs are 0. */
+static int status_of_command(const char *arguments)
+{
+    char path[] = "/tmp/weir-costs-XXXXXX", line[256], *words[16] = {0};
+    const int fd = mkstemp(path);
+    assert_true(fd >= 0);
+    for (size_t i = 0; i < COST_COUNT; i++) {
+        assert_true(dprintf(fd, "%s 0\n", plan_cost_table[i].name) > 0);
+    }
+    assert_true(dprintf(fd, "stream 10000\nstream_io_share 0.5\n") > 0);
+    assert_int_equal(close(fd), 0);
+    (void)snprintf(line, sizeof(line), "plan --costs=%s --viewers=0 --days=0 --ladder=0 %s", path,
+                   arguments);
+    int n = 0;
+    for (char *rest = line; rest != NULL;) {
+        words[n++] = strsep(&rest, " ");
+    }
+    const int status = cli_run(&cli_plan_command, n, words);
+    assert_int_equal(unlink(path), 0);
+    return status;
+}
+
+static void command__accepts_homes_whose_loops_carry_the_work(void **state)
+{
+    (void)state;
+    assert_int_equal(status_of_command("--streams=400k"), CLI_OK); /* 4,000 cores, 3,072 homes */
+    assert_int_equal(status_of_command("--streams=400 --nodes=3"), CLI_OK);
+    assert_int_equal(status_of_command("--streams=800 --nodes=3"), CLI_FAILED);
+}
+
 static void limits__include_searches_and_the_backup(void **state)
 {
     struct plan_site site = site_of(300, 360000);
@@ -701,6 +735,7 @@ int main(void)
         cmocka_unit_test(plan__puts_no_more_nodes_on_a_machine_than_it_can_run),
         cmocka_unit_test(limits__are_met_in_the_order_of_their_use),
         cmocka_unit_test(limits__of_loops_omit_the_work_of_other_threads),
+        cmocka_unit_test(command__accepts_homes_whose_loops_carry_the_work),
         cmocka_unit_test(limits__include_searches_and_the_backup),
         cmocka_unit_test(limits__leave_room_for_the_site_that_weir_is_designed_for),
     };
