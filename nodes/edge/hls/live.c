@@ -263,6 +263,41 @@ static struct http_body *derived_body(struct edge_channel *ch, struct http_excha
 
 /* --- Answers --- */
 
+static bool has_budget(const struct edge_channel *ch)
+{
+    return ch->edge->node->config->media_encode_policy != CONFIG_BUDGET_NO;
+}
+
+/* True when the rendition has ended. In a new session it returns soon, or never.
+ *
+ * Whether a machine can encode a paused one shows only after it was listed and requested. A player
+ * may give up at a 404 for its first playlist, so it gets what there is. A blocking reload is no
+ * first request, and a budget's refusal lasts, so that player is sent away at once. */
+static bool has_ended(const struct edge_channel *ch, const struct lifecycle_channel *c,
+                      const struct lifecycle_rendition *r, bool is_blocking_reload)
+{
+    if (has_budget(ch) && is_blocking_reload && edge_rendition_replaced(c, r)) {
+        return true;
+    }
+    /* After a lost journal, each one ends where its recording did, until it has begun again. */
+    const bool follows_loss = c->floor_msn != 0 && lifecycle_highest_msn(c) <= c->floor_msn + 1;
+    if (follows_loss || edge_demand_is_resuming(&ch->demand, c, r)) {
+        return false;
+    }
+    return edge_rendition_stale(c, r) || edge_rendition_replaced(c, r) ||
+           (!r->is_paused && !lifecycle_rendition_current(c, r) &&
+            c->end_us - r->end_us > NOT_BEGUN_US);
+}
+
+/* FFmpeg never takes another variant. After a 404 it repeats the request for each packet of the
+ * others, and its output waits for the missing stream. So it gets a refused quality's keyframes. */
+static bool takes_keyframes(const struct edge_channel *ch, const struct http_exchange *ex,
+                            const struct lifecycle_channel *c, const struct lifecycle_rendition *r)
+{
+    return has_budget(ch) && cache_is_from_ffmpeg(ex) && lifecycle_rendition_current(c, r) &&
+           !edge_rendition_stale(c, r);
+}
+
 static void send_playlist(struct edge_channel *ch, struct http_exchange *ex,
                           const struct lifecycle_channel *c, const struct lifecycle_rendition *r,
                           const struct edge_waiter *w)
@@ -274,6 +309,9 @@ static void send_playlist(struct edge_channel *ch, struct http_exchange *ex,
     }
     uint32_t target_ms = r->target_duration_ms;
     metric_add(ch->edge->playlists, 1);
+    if (takes_keyframes(ch, ex, c, r) && has_ended(ch, c, r, !w->is_plain)) {
+        cache_keep_for_ffmpeg(ex);
+    }
     if (w->is_plain) {
         edge_send_playlist(ex, body, target_ms / 2000);
     } else {
@@ -426,41 +464,6 @@ static void answer_or_wait(struct edge_channel *ch, struct http_exchange *ex,
     } else {
         wait_for(ch, ex, r, &w);
     }
-}
-
-static bool has_budget(const struct edge_channel *ch)
-{
-    return ch->edge->node->config->media_encode_policy != CONFIG_BUDGET_NO;
-}
-
-/* True when the rendition has ended. In a new session it returns soon, or never.
- *
- * Whether a machine can encode a paused one shows only after it was listed and requested. A player
- * may give up at a 404 for its first playlist, so it gets what there is. A blocking reload is no
- * first request, and a budget's refusal lasts, so that player is sent away at once. */
-static bool has_ended(const struct edge_channel *ch, const struct lifecycle_channel *c,
-                      const struct lifecycle_rendition *r, bool is_blocking_reload)
-{
-    if (has_budget(ch) && is_blocking_reload && edge_rendition_replaced(c, r)) {
-        return true;
-    }
-    /* After a lost journal, each one ends where its recording did, until it has begun again. */
-    const bool follows_loss = c->floor_msn != 0 && lifecycle_highest_msn(c) <= c->floor_msn + 1;
-    if (follows_loss || edge_demand_is_resuming(&ch->demand, c, r)) {
-        return false;
-    }
-    return edge_rendition_stale(c, r) || edge_rendition_replaced(c, r) ||
-           (!r->is_paused && !lifecycle_rendition_current(c, r) &&
-            c->end_us - r->end_us > NOT_BEGUN_US);
-}
-
-/* FFmpeg never takes another variant. After a 404 it repeats the request for each packet of the
- * others, and its output waits for the missing stream. So it gets a refused quality's keyframes. */
-static bool takes_keyframes(const struct edge_channel *ch, const struct http_exchange *ex,
-                            const struct lifecycle_channel *c, const struct lifecycle_rendition *r)
-{
-    return has_budget(ch) && cache_is_from_ffmpeg(ex) && lifecycle_rendition_current(c, r) &&
-           !edge_rendition_stale(c, r);
 }
 
 /* With a 404 players switch to another rendition; an ended playlist would end the stream for

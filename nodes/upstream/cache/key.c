@@ -43,11 +43,8 @@ bool cache_key_of_video(const char *path, struct cache_key *ret_key)
     return target != EDGE_INSTANT && target != EDGE_EXPORT && target != EDGE_CLIP_VIDEO;
 }
 
-bool cache_key_set_reload(struct cache_key *key, const struct edge_reload *reload)
+static bool append_reload(struct cache_key *key, const struct edge_reload *reload)
 {
-    key->object.reload = *reload;
-    key->object.is_for_ffmpeg = false;
-    key->text[strcspn(key->text, "?")] = '\0';
     const char *skip = reload->skip ? "&_HLS_skip=YES" : "";
     if (reload->has_part) {
         return append(key, "?_HLS_msn=%" PRIu64 "&_HLS_part=%" PRIu32 "%s", reload->msn,
@@ -57,6 +54,18 @@ bool cache_key_set_reload(struct cache_key *key, const struct edge_reload *reloa
         return append(key, "?_HLS_msn=%" PRIu64 "%s", reload->msn, skip);
     }
     return !reload->skip || append(key, "?_HLS_skip=YES");
+}
+
+bool cache_key_set_reload(struct cache_key *key, const struct edge_reload *reload)
+{
+    key->object.reload = *reload;
+    key->text[strcspn(key->text, "?")] = '\0';
+    if (!append_reload(key, reload)) {
+        return false;
+    }
+    const char separator = strchr(key->text, '?') != NULL ? '&' : '?';
+    return !key->object.is_for_ffmpeg ||
+           append(key, "%c" CACHE_FFMPEG_PARAMETER "=" CACHE_FFMPEG_VALUE, separator);
 }
 
 /* Of a master playlist. False also for an invalid value, which a node must refuse. */
@@ -89,10 +98,7 @@ static bool add_directives(struct http_exchange *ex, struct cache_key *key)
                           &reload) != NULL) {
         return false;
     }
-    if (is_live && !reload.has_msn && !reload.skip && cache_is_from_ffmpeg(ex)) {
-        key->object.is_for_ffmpeg = true;
-        return append(key, "?for=ffmpeg");
-    }
+    key->object.is_for_ffmpeg = is_live && cache_is_from_ffmpeg(ex);
     return cache_key_set_reload(key, &reload);
 }
 

@@ -312,16 +312,16 @@ void cache_live_catch_up(struct cache *cache, const struct cache_entry *entry)
 
 /* --- Answering for a playlist --- */
 
-/* The blocking answer with the newest state; NULL: none. */
+/* The blocking answer with the newest state; NULL: none that `wanted` may get. */
 static struct cache_response *find_newest(const struct cache *cache, const struct rendition *r,
-                                          bool skip)
+                                          const struct cache_object *wanted)
 {
-    const struct cache_entry *entry = cache_entry_find(cache, r->newest_keys[skip]);
+    const struct cache_entry *entry = cache_entry_find(cache, r->newest_keys[wanted->reload.skip]);
     struct cache_response *response = entry != NULL ? entry->response : NULL;
     if (response == NULL || response->status != 200 || is_before(&response->position, &r->newest)) {
         return NULL;
     }
-    return response;
+    return !response->is_only_for_ffmpeg || wanted->is_for_ffmpeg ? response : NULL;
 }
 
 /* A part past the last of its segment means part 0 of the next segment. */
@@ -341,7 +341,7 @@ static bool is_reached(const struct rendition *r, const struct edge_reload *want
 }
 
 static struct cache_response *find_blocking(const struct cache *cache, const struct rendition *r,
-                                            const struct edge_reload *want,
+                                            const struct cache_object *wanted,
                                             struct cache_response *stored, uint64_t now_ns)
 {
     /* Each broadcast counts its segments from the start. */
@@ -349,8 +349,8 @@ static struct cache_response *find_blocking(const struct cache *cache, const str
         cache_response_is_fresh(stored, now_ns)) {
         return stored;
     }
-    struct cache_response *newest = find_newest(cache, r, want->skip);
-    if (newest != NULL && now_ns - newest->born_ns < REUSE_NS && is_reached(r, want)) {
+    struct cache_response *newest = find_newest(cache, r, wanted);
+    if (newest != NULL && now_ns - newest->born_ns < REUSE_NS && is_reached(r, &wanted->reload)) {
         return newest;
     }
     return NULL;
@@ -368,7 +368,7 @@ static struct cache_response *find_plain(struct cache *cache, const struct rendi
     if (!is_before(&stored->position, &least) && cache_response_is_fresh(stored, now_ns)) {
         return stored;
     }
-    const struct cache_response *newest = find_newest(cache, r, entry->object.reload.skip);
+    const struct cache_response *newest = find_newest(cache, r, &entry->object);
     if (newest == NULL || is_before(&newest->position, &least) ||
         now_ns - newest->born_ns >= stored->lifetime_ns) {
         return NULL;
@@ -395,7 +395,7 @@ struct cache_response *cache_live_find(struct cache *cache, const struct cache_k
         return stored != NULL && cache_response_is_fresh(stored, now_ns) ? stored : NULL;
     }
     if (key->object.reload.has_msn) {
-        return find_blocking(cache, r, &key->object.reload, stored, now_ns);
+        return find_blocking(cache, r, &key->object, stored, now_ns);
     }
     return stored != NULL ? find_plain(cache, r, entry, now_ns) : NULL;
 }

@@ -9,6 +9,7 @@
 
 #include "base/crc32c.h"
 #include "net/http/relayed.h"
+#include "nodes/upstream/cache/ffmpeg.h"
 #include "nodes/upstream/cache/from_parent.h"
 #include "nodes/upstream/forward/headers.h"
 #include "nodes/upstream/forward/outbound.h"
@@ -228,6 +229,7 @@ static struct cache_response *allocate_for(const struct http_head *head, const s
                                             OUTBOUND_AGE_HEADER,
                                             OUTBOUND_PASSED_ON_HEADER,
                                             HTTP_RELAY_CACHING,
+                                            CACHE_FFMPEG_HEADER,
                                             NULL};
     struct bytes lines;
     bytes_init(&lines, 2 * HTTP_HEAD_MAX);
@@ -280,6 +282,7 @@ int cache_response_new(const struct cache_object *object, const struct http_head
     r->is_text = rules.varies_by_coding;
     r->arrives_as_gzip = rules.is_gzip;
     r->is_for_anonymous = rules.varies_by_login || (is_error && object->kind != CACHE_VIDEO);
+    r->is_only_for_ffmpeg = http_head_field(head, CACHE_FFMPEG_HEADER) != NULL;
     r->born_ns = since_ns - age_ns_of(head);
     r->lifetime_ns = is_error && may_appear_soon(object) ? 0 : lifetime_ns_of(&rules);
     r->is_storable = r->lifetime_ns > 0 || (!is_error && r->tag != 0);
@@ -326,7 +329,8 @@ struct cache_response *cache_response_join(struct cache_response *const *parts, 
 struct cache_response *cache_response_with_state(const struct cache_response *r,
                                                  const struct cache_response *newer)
 {
-    if (cache_response_is_protected(r) != cache_response_is_protected(newer)) {
+    if (cache_response_is_protected(r) != cache_response_is_protected(newer) ||
+        r->is_only_for_ffmpeg != newer->is_only_for_ffmpeg) {
         return NULL;
     }
     struct cache_response *made = allocate(r->headers, r->n_header_bytes, r->content_type);
@@ -338,6 +342,7 @@ struct cache_response *cache_response_with_state(const struct cache_response *r,
     made->is_text = r->is_text;
     made->is_storable = r->is_storable;
     made->is_for_anonymous = r->is_for_anonymous;
+    made->is_only_for_ffmpeg = r->is_only_for_ffmpeg;
     made->lifetime_ns = r->lifetime_ns;
     made->body = http_body_ref(newer->body);
     made->tag = newer->tag;
@@ -397,6 +402,9 @@ void cache_response_send(struct cache_response *r, struct http_exchange *ex, boo
 {
     const char *headers = with_mark ? r->headers : r->headers + r->n_mark_bytes;
     write_age(r, to_relay, now_ns);
+    if (r->is_only_for_ffmpeg) {
+        cache_keep_for_ffmpeg(ex);
+    }
     if (r->status != 200) {
         http_respond(ex, r->status, r->content_type, headers, http_body_ref(r->body));
         return;

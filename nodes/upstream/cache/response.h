@@ -9,13 +9,14 @@
 struct cache_response {
     unsigned refs;
     int status;
-    struct http_body *body; /* NULL: not received yet */
-    uint64_t tag;           /* as of http_entity */
-    bool is_text;           /* may be compressed */
-    bool arrives_as_gzip;   /* only a blocking reload may */
-    bool is_storable;       /* else only for the requests that wait for it */
-    bool is_for_anonymous;  /* a request with a log-in may get another answer */
-    uint64_t born_ns;       /* when it left the node; wraps */
+    struct http_body *body;  /* NULL: not received yet */
+    uint64_t tag;            /* as of http_entity */
+    bool is_text;            /* may be compressed */
+    bool arrives_as_gzip;    /* only a blocking reload may */
+    bool is_storable;        /* else only for the requests that wait for it */
+    bool is_for_anonymous;   /* a request with a log-in may get another answer */
+    bool is_only_for_ffmpeg; /* see ffmpeg.h */
+    uint64_t born_ns;        /* when it left the node; wraps */
     uint64_t lifetime_ns;
     struct cache_position position;
     char *content_type;
@@ -35,7 +36,7 @@ int cache_response_new(const struct cache_object *object, const struct http_head
 /* The segment that consists of these parts, with the node's tag. NULL: it can't be made. */
 struct cache_response *cache_response_join(struct cache_response *const *parts, unsigned n);
 /* The headers and lifetime of `r`, with the body and age of `newer`. NULL: out of memory, or
- * only one of them is protected. */
+ * only one of them is protected or for FFmpeg. */
 struct cache_response *cache_response_with_state(const struct cache_response *r,
                                                  const struct cache_response *newer);
 struct cache_response *cache_response_ref(struct cache_response *r);

@@ -1,5 +1,6 @@
 #include "base/crc32c.h"
 #include "hops.h"
+#include "nodes/upstream/cache/ffmpeg.h"
 
 #define PLAIN           "/hls/river/source.m3u8"
 #define RELOAD(m, p)    PLAIN "?_HLS_msn=" #m "&_HLS_part=" #p
@@ -154,6 +155,76 @@ static void plain__fails_while_the_hop_stays_behind(void **state)
     expect(v, 503, "no new part");
     clock_ms += POSITIONS_KEPT_S * 1000;
     fill(PLAIN, one);
+}
+
+#define FFMPEG      "User-Agent: Lavf/61.7.100\r\n"
+#define ONLY_FFMPEG CACHE_FFMPEG_HEADER ": 1"
+#define PRIVATE     "Cache-Control: private, no-store"
+
+static void reply_to_ffmpeg(const char *target, const char *headers, const char *text)
+{
+    assert_true(cache_is_from_ffmpeg(await_asked(target)->ex));
+    reply_entity(target, headers, text, 0);
+}
+
+static void expect_refused(const char *target)
+{
+    struct viewer *v = get(target);
+    assert_false(cache_is_from_ffmpeg(await_asked(target)->ex));
+    reply(target, 404, SHORT "\r\n", "ended");
+    expect(v, 404, "ended");
+}
+
+static void keyframes__are_shared_only_by_caches_that_keep_them_apart(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 2; i++) {
+        has_parent = i == 1;
+        struct viewer *v = request("GET", PLAIN, FFMPEG, NULL);
+        reply_to_ffmpeg(PLAIN "?for=ffmpeg", SHORT "\r\n" ONLY_FFMPEG "\r\n", one);
+        expect(v, 200, one);
+        assert_true(has_line(v, PRIVATE) && !has_line(v, ONLY_FFMPEG));
+        v = request("GET", PLAIN, FFMPEG, NULL);
+        expect(v, 200, one);
+        assert_true(has_line(v, PRIVATE));
+        const struct viewer *child = request("GET", PLAIN "?for=ffmpeg", FFMPEG, NULL);
+        RUN_UNTIL(child->status == 200);
+        assert_true(has_line(child, ONLY_FFMPEG) && strstr(child->head, SHORT) != NULL);
+        expect_refused(PLAIN);
+        purge("river");
+    }
+    assert_int_equal(n_asked, 4);
+}
+
+static void keyframes__leave_the_playlist_of_a_granted_quality_public(void **state)
+{
+    (void)state;
+    struct viewer *v = request("GET", PLAIN, FFMPEG, NULL);
+    reply_to_ffmpeg(PLAIN "?for=ffmpeg", SHORT "\r\n", one);
+    expect(v, 200, one);
+    assert_true(has_line(v, SHORT));
+
+    /* It is refused now, so the stored headers don't suit the newer text. */
+    v = request("GET", RELOAD(7, 1), FFMPEG, NULL);
+    reply_to_ffmpeg(RELOAD(7, 1) "&for=ffmpeg", LONG "\r\n" ONLY_FFMPEG "\r\n", two);
+    expect(v, 200, two);
+    assert_true(has_line(v, PRIVATE));
+    v = request("GET", PLAIN, FFMPEG, NULL);
+    reply_to_ffmpeg(PLAIN "?for=ffmpeg", SHORT "\r\n" ONLY_FFMPEG "\r\n", two);
+    expect(v, 200, two);
+    assert_true(has_line(v, PRIVATE));
+}
+
+static void keyframes__are_awaited_from_a_hop_that_lags_and_serve_no_other_reload(void **state)
+{
+    (void)state;
+    fill(PLAIN, four);
+    struct viewer *v = request("GET", PLAIN, FFMPEG, NULL);
+    reply_to_ffmpeg(PLAIN "?for=ffmpeg", SHORT "\r\n" ONLY_FFMPEG "\r\n", one);
+    reply_to_ffmpeg(RELOAD(8, 1) "&for=ffmpeg", LONG "\r\n" ONLY_FFMPEG "\r\n", four);
+    expect(v, 200, four);
+    assert_true(has_line(v, PRIVATE));
+    expect_refused(RELOAD(8, 1));
 }
 
 static void parts__are_fetched_ahead_while_they_are_watched(void **state)
@@ -406,6 +477,9 @@ int run_live_tests(void)
         HOPS_TEST(plain__is_not_live_after_another_process_has_served_its_end),
         HOPS_TEST(plain__waits_for_a_hop_that_lags_also_after_a_purge),
         HOPS_TEST(plain__fails_while_the_hop_stays_behind),
+        HOPS_TEST(keyframes__are_shared_only_by_caches_that_keep_them_apart),
+        HOPS_TEST(keyframes__leave_the_playlist_of_a_granted_quality_public),
+        HOPS_TEST(keyframes__are_awaited_from_a_hop_that_lags_and_serve_no_other_reload),
         HOPS_TEST(parts__are_fetched_ahead_while_they_are_watched),
         HOPS_TEST(parts__after_a_missing_one_are_fetched_with_it),
         cmocka_unit_test_setup_teardown(parts__leave_the_cache_of_a_node_after_three_segments,

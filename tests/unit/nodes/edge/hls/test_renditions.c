@@ -4,14 +4,18 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include <arpa/inet.h>
 #include <cmocka.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "../edge_node.h"
+#include "config/budget.h"
 #include "media/package/rendition.h"
+#include "nodes/upstream/cache/ffmpeg.h"
 
 /* Commits segments of four parts without their bytes: enough for playlists. */
 static void name_segments(uint32_t rendition, uint64_t msn, unsigned n, uint32_t part_bytes)
@@ -250,6 +254,49 @@ static void thin_rendition__sends_its_viewers_to_a_smaller_one_that_moves(void *
     assert_has(get("master.m3u8", 200), "480p.m3u8");
 }
 
+/* The head of a successful response. Valid until the next call. */
+static const char *head_for_ffmpeg(const char *path)
+{
+    static char head[4096];
+    const struct sockaddr_in address = {.sin_family = AF_INET,
+                                        .sin_port = htons(http_server_port(node.http)),
+                                        .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    const int fd = socket(AF_INET, SOCK_STREAM, 0);
+    assert_int_equal(connect(fd, (const struct sockaddr *)&address, sizeof(address)), 0);
+    assert_true(dprintf(fd, "HEAD /hls/demo/%s HTTP/1.1\r\nHost: h\r\nUser-Agent: Lavf/61\r\n\r\n",
+                        path) > 0);
+    ssize_t n = -1;
+    while (n < 0) {
+        settle();
+        n = recv(fd, head, sizeof(head) - 1, MSG_DONTWAIT);
+    }
+    head[n] = '\0';
+    (void)close(fd);
+    assert_has(head, "HTTP/1.1 200");
+    return head;
+}
+
+static void thin_rendition__reaches_ffmpeg_but_no_foreign_cache(void **state)
+{
+    (void)state;
+    ((struct config *)(uintptr_t)node.config)->media_encode_policy = CONFIG_BUDGET_AUTO;
+    feed_live(&f);
+    start_named(1, 0, "160p", 160, 30);
+    start_named(2, 0, "480p", 480, 30);
+    for (uint32_t id = 0; id < 3; id++) {
+        name_segments(id, 0, 1, 1000);
+    }
+    assert_has(head_for_ffmpeg("480p.m3u8"), "Cache-Control: public");
+    assert_false(has(head_for_ffmpeg("480p.m3u8?for=ffmpeg"), CACHE_FFMPEG_HEADER));
+    start_named(2, 1, "480p", 480, 0);
+    get("480p.m3u8", 404);
+    assert_has(head_for_ffmpeg("480p.m3u8"), "Cache-Control: private, no-store");
+    assert_has(head_for_ffmpeg("480p.m3u8?_HLS_msn=0"), "Cache-Control: private, no-store");
+    const char *for_cache = head_for_ffmpeg("480p.m3u8?for=ffmpeg");
+    assert_has(for_cache, "Cache-Control: public");
+    assert_has(for_cache, CACHE_FFMPEG_HEADER ": 1");
+}
+
 static void late_sound__has_gaps_and_the_discontinuities_of_the_source(void **state)
 {
     (void)state;
@@ -479,6 +526,7 @@ int main(void)
         TEST(playlist__is_never_shorter_than_three_target_durations),
         TEST(vod__the_same_position_is_the_same_moment_in_every_rendition),
         TEST(thin_rendition__sends_its_viewers_to_a_smaller_one_that_moves),
+        TEST(thin_rendition__reaches_ffmpeg_but_no_foreign_cache),
         TEST(master__keeps_a_picture_in_h264_while_hevc_takes_over),
         TEST(late_sound__has_gaps_and_the_discontinuities_of_the_source),
     };
