@@ -1,6 +1,8 @@
 /* Server and client on real loopback sockets. */
 #include "http_fixture.h"
+#include "net/http/file.h"
 #include "net/http/in_place.h"
+#include "net/http/internal.h"
 
 /* The linker replaces env's function by this. Timeouts of handshakes and calls are not tested here,
  * and slow machines need more time. */
@@ -161,6 +163,32 @@ static void server__sends_a_shared_body_to_slow_readers(void **state)
         raw_close(&r[i]);
     }
     assert_int_equal(big->refs, 1);
+}
+
+static void long_body__is_written_in_pieces(void **state)
+{
+    const size_t len = HTTP_FILE_MAX + 1;
+    uint8_t *bytes = malloc(len);
+    struct raw r;
+    (void)state;
+    assert_non_null(bytes);
+    for (size_t i = 0; i < len; i++) {
+        bytes[i] = (uint8_t)(i % 251);
+    }
+    struct http_body *body = http_body_new(bytes, len);
+    raw_open(&r);
+    raw_send(&r, "GET /wait HTTP/1.1\r\nHost: h\r\nConnection: close\r\n\r\n");
+    RUN_UNTIL(waiting != NULL);
+    struct http_conn *c = waiting->conn;
+    c->secure = tls != NULL; /* as at an HTTPS port, which the fixture lacks */
+    http_respond(waiting, 200, "application/json", "", http_body_ref(body));
+    const size_t first_piece = len - c->unsent;
+    RUN_UNTIL(r.ended);
+    const bool is_whole = r.got.len > len && memcmp(r.got.data + r.got.len - len, bytes, len) == 0;
+    raw_close(&r);
+    http_body_unref(body);
+    assert_in_range(first_piece, 1, DOWNLOAD_BYTES / 4);
+    assert_true(is_whole);
 }
 
 static void exchange__is_aborted_when_its_client_disconnects(void **state)
@@ -673,6 +701,7 @@ int main(void)
         TEST(server__keeps_the_connection_after_404_and_405),
         TEST(server__sends_100_continue_when_expected),
         TEST(server__sends_a_shared_body_to_slow_readers),
+        TEST(long_body__is_written_in_pieces),
         TEST(exchange__is_aborted_when_its_client_disconnects),
         TEST(server__checks_the_route_before_it_reads_a_body),
         TEST(server__reads_a_large_body_in_place_at_its_alignment),

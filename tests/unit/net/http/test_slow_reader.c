@@ -63,16 +63,6 @@ static void reader__stays_while_the_kernel_sends(void **state)
     (void)close(reader);
 }
 
-static void long_body__is_written_in_pieces(void **state)
-{
-    struct http_exchange *ex = reader_open();
-    const struct http_conn *c = ex->conn;
-    (void)state;
-    http_respond(ex, 200, "application/json", "", http_body_new(calloc(1, LARGE), LARGE));
-    assert_in_range(LARGE - c->unsent, 1, DOWNLOAD_BYTES / 4);
-    (void)close(reader);
-}
-
 static size_t receive_some(void)
 {
     static uint8_t bytes[STEP_BYTES];
@@ -178,7 +168,6 @@ int main(void)
                                         setup, teardown),
         cmocka_unit_test_setup_teardown(traffic__ignores_a_slow_download, setup, teardown),
         cmocka_unit_test_setup_teardown(reader__stays_while_the_kernel_sends, setup, teardown),
-        cmocka_unit_test_setup_teardown(long_body__is_written_in_pieces, setup, teardown),
         cmocka_unit_test_setup_teardown(proxy__keeps_little_of_a_download_in_the_kernel, setup,
                                         teardown),
     };

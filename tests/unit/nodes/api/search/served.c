@@ -28,6 +28,7 @@ uv_loop_t loop;
 struct node node;
 struct config config;
 struct lifecycle_feed f;
+uint32_t n_account_partitions = 1;
 static void *role;
 
 /* --- Requests --- */
@@ -109,8 +110,9 @@ void stop_node(void)
 
 int setup(void **state)
 {
-    static const uint32_t partitions[VIEW_TOPICS] = {1, 1, 1, 1, 1};
+    uint32_t partitions[VIEW_TOPICS] = {1, 1, 1, 1, 1};
     (void)state;
+    partitions[VIEW_ACCOUNTS] = n_account_partitions;
     config = (struct config){.node_name = "n1", .secret = "s3cret", .n_nodes = 1};
     config.nodes[0] = (struct config_node){.name = "n1", .id = 1};
     assert_int_equal(uv_loop_init(&loop), 0);
@@ -141,17 +143,22 @@ int teardown(void **state)
 
 /* --- Records --- */
 
-static void feed_account(const Weir__AccountsRecord *record)
+static uint32_t partition_of(const char *name)
+{
+    return views_partition(f.views, VIEW_ACCOUNTS, name);
+}
+
+static void feed_account(uint32_t partition, const Weir__AccountsRecord *record)
 {
     struct bytes b;
     bytes_init(&b, 65536);
     message_pack(&b, &record->base);
-    struct batch_record r = {.offset = LOG_OFFSET(views_offset(f.views, VIEW_ACCOUNTS, 0)),
+    struct batch_record r = {.offset = LOG_OFFSET(views_offset(f.views, VIEW_ACCOUNTS, partition)),
                              .timestamp_ms = FEED_START_MS,
                              .key_len = -1,
                              .value = b.data,
                              .value_len = (int32_t)b.len};
-    assert_int_equal(views_feed(f.views, VIEW_ACCOUNTS, 0, &r, 1, NULL), 0);
+    assert_int_equal(views_feed(f.views, VIEW_ACCOUNTS, partition, &r, 1, NULL), 0);
     bytes_close(&b);
 }
 
@@ -163,7 +170,7 @@ void create_user(const char *name, const char *display_name)
     m.display_name = message_text(display_name);
     r.body_case = WEIR__ACCOUNTS_RECORD__BODY_USER_CREATE;
     r.user_create = &m;
-    feed_account(&r);
+    feed_account(partition_of(name), &r);
 }
 
 void create_channel(const char *name, const char *owner)
@@ -174,7 +181,7 @@ void create_channel(const char *name, const char *owner)
     m.owner = message_text(owner);
     r.body_case = WEIR__ACCOUNTS_RECORD__BODY_CHANNEL_CREATE;
     r.channel_create = &m;
-    feed_account(&r);
+    feed_account(partition_of(name), &r);
 }
 
 void describe_channel(const char *name, const char *title, const char *category)
@@ -186,14 +193,19 @@ void describe_channel(const char *name, const char *title, const char *category)
     m.category = message_text(category);
     r.body_case = WEIR__ACCOUNTS_RECORD__BODY_CHANNEL_UPDATE;
     r.channel_update = &m;
-    feed_account(&r);
+    feed_account(partition_of(name), &r);
+}
+
+static void feed_body_to(uint32_t partition, const ProtobufCMessage *body)
+{
+    Weir__AccountsRecord r = WEIR__ACCOUNTS_RECORD__INIT;
+    record_set_body(&r.base, body);
+    feed_account(partition, &r);
 }
 
 void feed_body(const ProtobufCMessage *body)
 {
-    Weir__AccountsRecord r = WEIR__ACCOUNTS_RECORD__INIT;
-    record_set_body(&r.base, body);
-    feed_account(&r);
+    feed_body_to(0, body);
 }
 
 void feed_level(enum view_topic topic, uint32_t level)
@@ -203,13 +215,15 @@ void feed_level(enum view_topic topic, uint32_t level)
     m.level = level;
     bytes_init(&b, 64);
     message_pack(&b, &m.base);
-    const struct batch_record r = {.offset = LOG_OFFSET(views_offset(f.views, topic, 0)),
-                                   .timestamp_ms = FEED_START_MS,
-                                   .key = (const uint8_t *)VIEW_RULES_KEY,
-                                   .key_len = (int32_t)strlen(VIEW_RULES_KEY),
-                                   .value = b.data,
-                                   .value_len = (int32_t)b.len};
-    assert_int_equal(views_feed(f.views, topic, 0, &r, 1, NULL), 0);
+    for (uint32_t i = 0; i < views_partitions(f.views, topic); i++) {
+        const struct batch_record r = {.offset = LOG_OFFSET(views_offset(f.views, topic, i)),
+                                       .timestamp_ms = FEED_START_MS,
+                                       .key = (const uint8_t *)VIEW_RULES_KEY,
+                                       .key_len = (int32_t)strlen(VIEW_RULES_KEY),
+                                       .value = b.data,
+                                       .value_len = (int32_t)b.len};
+        assert_int_equal(views_feed(f.views, topic, i, &r, 1, NULL), 0);
+    }
     bytes_close(&b);
 }
 
@@ -249,7 +263,7 @@ void suspend(const char *name, bool is_channel, bool is_on)
     m.name = message_text(name);
     m.of_channel = is_channel;
     m.on = is_on;
-    feed_body(&m.base);
+    feed_body_to(partition_of(name), &m.base);
 }
 
 /* --- The file --- */

@@ -18,6 +18,7 @@ extern struct node node;
 extern struct config config;
 extern struct lifecycle_feed f;
 extern struct answer answer;
+extern uint32_t n_account_partitions; /* for the next setup; 1 at first */
 
 void get_start(const char *path);
 int get(const char *path);
@@ -29,6 +30,7 @@ int teardown(void **state);
 void create_user(const char *name, const char *display_name);
 void create_channel(const char *name, const char *owner);
 void describe_channel(const char *name, const char *title, const char *category);
+/* To the first partition. */
 void feed_body(const ProtobufCMessage *body);
 void feed_level(enum view_topic topic, uint32_t level);
 void describe_broadcast(const char *title);

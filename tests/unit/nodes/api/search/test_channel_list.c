@@ -28,16 +28,28 @@ bool __wrap_watch_channel_is_public(struct views *views, const char *channel)
     return __real_watch_channel_is_public(views, channel);
 }
 
-/* Valid until the next call. */
+/* In the order of the list: by partition, and then by name. */
+static char names[N_CHANNELS][8];
+
+static void make_names(void)
+{
+    unsigned n = 0;
+    for (uint32_t partition = 0; partition < n_account_partitions; partition++) {
+        for (unsigned i = 0; i < N_CHANNELS && n < N_CHANNELS; i++) {
+            (void)snprintf(names[n], sizeof(names[n]), "ch%04u", i);
+            n += views_partition(f.views, VIEW_ACCOUNTS, names[n]) == partition;
+        }
+    }
+}
+
 static const char *name_of(unsigned i)
 {
-    static char name[16];
-    (void)snprintf(name, sizeof(name), "ch%04u", i);
-    return name;
+    return names[i];
 }
 
 static void make_channels(void)
 {
+    make_names();
     stop_node();
     feed_level(VIEW_ACCOUNTS, VIEW_RULES_10);
     create_user("alice", "Alice");
@@ -189,6 +201,18 @@ static void change_while_a_list_is_made__is_in_the_next_one(void **state)
     (void)assert_list_is_current();
 }
 
+/* A new level of rules, like a rebuild, changes the view without an event. */
+static void reset_of_the_view__outdates_all_blocks(void **state)
+{
+    (void)state;
+    make_channels();
+    (void)assert_list_is_current();
+    assert_int_equal(assert_list_is_current(), 0);
+    feed_level(VIEW_ACCOUNTS, VIEW_RULES_16);
+    assert_true(assert_list_is_current() >= N_CHANNELS);
+    assert_int_equal(assert_list_is_current(), 0);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -199,7 +223,10 @@ int main(void)
         TEST(suspended_user__loses_the_channels_of_all_blocks),
         TEST(first_channel__moves_between_blocks),
         TEST(change_while_a_list_is_made__is_in_the_next_one),
+        TEST(reset_of_the_view__outdates_all_blocks),
     };
     failing_init();
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    const int n_failed = cmocka_run_group_tests_name("one partition", tests, NULL, NULL);
+    n_account_partitions = 3;
+    return n_failed + cmocka_run_group_tests_name("three partitions", tests, NULL, NULL);
 }
