@@ -17,12 +17,27 @@ const HEIGHTS = { 390: 844, 1440: 900 };
 const USUAL_LOOKS = { de: [[390, 'dark']], ar: [[1440, 'light']] };
 const ALL_LOOKS = [390, 1440].flatMap((width) => ['dark', 'light'].map((theme) => [width, theme]));
 
+const CAPTIONS = `WEBVTT
+
+00:00.000 --> 00:04.000
+Heute kürzen wir Brüche, und zwar ${'W'.repeat(60)}.
+
+00:04.000 --> 00:08.000
+أحضروا القلم والحبر.
+`;
+
 const press = (key) => (page, texts) =>
   pressOn(page.getByRole('button', { name: texts[key] }).first());
 
 /** On a phone, a live channel starts with its chat. */
 const showAbout = (page, texts) => page.getByRole('tab', { name: texts.aboutTab }).click();
 const showCaptions = (page, texts) => page.getByRole('tab', { name: texts.captionsTab }).click();
+
+async function searchTranscript(page, texts) {
+  await page.getByRole('searchbox', { name: texts.searchTranscript }).fill('brüche');
+}
+
+const correctCue = (page) => pressOn(page.locator('.cue-list button').first());
 
 const withVideos = (action) => async (page, texts) => {
   await page.getByLabel(texts.selectShownVideos).check();
@@ -70,6 +85,7 @@ const SCREENS = {
     ['paywall-tiers', '/noor', '.tiers', (page) => page.locator('.paywall summary').click()],
     ['subscribe', '/mara', '.tiers', (page) => page.locator('.support').first().click()],
     ['player-menu', '/mara/vod/BROADCAST', '.player .menu:not([hidden])', press('playerOptions')],
+    ['transcript', '/mara/vod/BROADCAST?transcript=de', '.cue-list mark', searchTranscript],
     ['clip', '/mara/vod/BROADCAST', '.clip-preview', press('clip')],
     ['profile', '/-/account', 'input[name=shown_name]'],
     ['paid', '/-/account/payments', '.list li'],
@@ -105,6 +121,7 @@ const SCREENS = {
       press('audienceTab'),
     ],
     ['captions', '/mara/vod/BROADCAST', 'input[type=file]', showCaptions],
+    ['correction', '/mara/vod/BROADCAST?transcript=de', '.correction textarea', correctCue],
     ['alerts', '/-/go-live/mara/alerts', '.alert-stage'],
     ['statistics', '/-/go-live/mara/statistics', '.chart svg'],
     ['webhooks', '/-/go-live/mara/webhooks', 'article li'],
@@ -152,6 +169,9 @@ before(async () => {
   const path = '/api/channels/mara/collections';
   site.collection = (await mara.must('POST', path, { title: 'W'.repeat(60) })).collection;
   await mara.must('POST', `${path}/${site.collection}/videos`, { broadcasts: [site.broadcast] });
+  const captions = `/api/channels/mara/broadcasts/${site.broadcast}/captions`;
+  await mara.must('PUT', `${captions}/de`, Buffer.from(CAPTIONS));
+  await mara.must('PUT', `${captions}/ar`, Buffer.from(CAPTIONS));
   browser = await launch();
 });
 after(async () => {

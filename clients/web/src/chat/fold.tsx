@@ -11,7 +11,7 @@ const wide = matchMedia(
   '(min-width: 861px) and (min-height: 481px), ' +
     `${ON_SIDE} and (min-aspect-ratio: 12/5), ${ON_SIDE} and (pointer: fine)`,
 );
-const isBeside = signal(false);
+export const isBeside = signal(false);
 
 function checkLayout(): void {
   isBeside.value = wide.matches || (onSide.matches && document.body.matches('.theatre'));
@@ -31,9 +31,10 @@ function toggle(): void {
   remember('chat.folded', isWanted.value ? 'true' : null);
 }
 
-export function FoldButton() {
+/** A video's page has other things than the chat in that place. */
+export function NamedFoldButton({ show, hide }: { show: string; hide: string }) {
   if (!isBeside.value) return null;
-  const label = isFolded.value ? t.showChat : t.hideChat;
+  const label = isFolded.value ? show : hide;
   return (
     <button
       type="button"
@@ -46,4 +47,8 @@ export function FoldButton() {
       <Icon name={isFolded.value ? 'chat' : 'fold'} />
     </button>
   );
+}
+
+export function FoldButton() {
+  return <NamedFoldButton show={t.showChat} hide={t.hideChat} />;
 }

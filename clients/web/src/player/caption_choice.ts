@@ -1,25 +1,18 @@
 // Which captions the viewer sees. With one track the button is a switch; with more it opens a menu.
 import { h } from '../app/dom';
-import { languageName } from '../app/format';
 import { recall, remember } from '../app/store';
 import { t } from '../text';
 import { askedCaptions } from './asked_captions';
+import { languageFor, trackName } from './caption_languages';
 import { button, setState, showAs } from './controls/buttons';
 import { Menu, type Choice } from './menu';
 
-/** Also turns 'ger' into 'de'. */
-function baseOf(tag: string): string {
-  const [base] = tag.split('-');
-  return /^[a-z]{2,3}$/.test(base) ? new Intl.Locale(base).language : base;
-}
-
-/** Tags in lower case. The encoder's captions have the language ''. */
-export function bestLanguage(offered: string[], wanted: string[]): string | undefined {
-  const matches = wanted.flatMap((tag) => [
-    ...offered.filter((other) => other === tag),
-    ...offered.filter((other) => baseOf(other) === baseOf(tag)),
-  ]);
-  return matches[0] ?? offered[0];
+interface Host {
+  tracks(): TextTrack[];
+  isAutomatic(language: string): boolean;
+  hasRoomForMenu(): boolean;
+  /** Shows a text over the picture for a moment. */
+  say(text: string): void;
 }
 
 export class CaptionChoice {
@@ -29,26 +22,23 @@ export class CaptionChoice {
   readonly overPicture = h('p', { class: 'cues', dir: 'auto' });
   private known = 0;
 
-  constructor(
-    private readonly tracks: () => TextTrack[],
-    private readonly hasRoomForMenu: () => boolean,
-  ) {}
+  constructor(private readonly host: Host) {}
 
   get isOn(): boolean {
     return this.shown !== undefined;
   }
 
   private get hasMenu(): boolean {
-    return this.languages.length > 1 && this.hasRoomForMenu();
+    return this.languages.length > 1 && this.host.hasRoomForMenu();
   }
 
   /** A browser that plays HLS itself adds a second track for each language. */
   private get languages(): string[] {
-    return [...new Set(this.tracks().map((track) => track.language.toLowerCase()))];
+    return [...new Set(this.host.tracks().map((track) => track.language.toLowerCase()))];
   }
 
   private get shown(): string | undefined {
-    const showing = this.tracks().find((track) => track.mode === 'showing');
+    const showing = this.host.tracks().find((track) => track.mode === 'showing');
     return showing?.language.toLowerCase();
   }
 
@@ -56,11 +46,14 @@ export class CaptionChoice {
     askedCaptions.value = undefined;
     remember('captions', String(this.shown === undefined));
     this.apply();
+    // Without the menu, nothing else would tell the viewer.
+    const { shown } = this;
+    if (shown && this.host.isAutomatic(shown)) this.host.say(this.nameOf(shown));
   }
 
   /** Call it often: tracks appear at any time, and the browser has controls of its own. */
   tick(): void {
-    if (this.tracks().length !== this.known) return this.apply();
+    if (this.host.tracks().length !== this.known) return this.apply();
     const { button: opener, hasMenu } = this;
     opener.hidden = this.languages.length === 0;
     showAs(opener, 'cc', t.captions);
@@ -75,19 +68,24 @@ export class CaptionChoice {
     if (languages.length === 0) return [];
     return [undefined, ...languages].map((language) => ({
       id: `captions ${language}`,
-      name: language === undefined ? t.captionsOff : languageName(language) || t.captionsInVideo,
+      name: language === undefined ? t.captionsOff : this.nameOf(language),
       isChosen: language === shown,
       choose: () => this.choose(language),
     }));
   }
 
   drawOverPicture(isCovered: boolean): void {
-    const text = this.tracks()
+    const text = this.host
+      .tracks()
       .filter((track) => isCovered && track.mode === 'showing')
       .flatMap((track) => [...(track.activeCues ?? [])] as VTTCue[])
       .map((cue) => cue.getCueAsHTML().textContent)
       .join('\n');
     if (this.overPicture.textContent !== text) this.overPicture.textContent = text;
+  }
+
+  private nameOf(language: string): string {
+    return trackName({ language, automatic: this.host.isAutomatic(language) }) || t.captionsInVideo;
   }
 
   private choose(language: string | undefined): void {
@@ -100,15 +98,8 @@ export class CaptionChoice {
   private apply(): void {
     const asked = askedCaptions.peek();
     const isOn = asked === undefined ? recall('captions') === 'true' : asked !== false;
-    const wanted = [
-      typeof asked === 'string' ? asked : null,
-      recall('captions.language'),
-      document.documentElement.lang,
-    ]
-      .concat(navigator.languages)
-      .flatMap((tag) => tag?.toLowerCase() ?? []);
-    const language = isOn && bestLanguage(this.languages, wanted);
-    const tracks = this.tracks();
+    const language = isOn && languageFor(this.languages, typeof asked === 'string' ? asked : null);
+    const tracks = this.host.tracks();
     const matching = tracks.filter((track) => track.language.toLowerCase() === language);
     const shown = language === '' ? matching.slice(0, 1) : matching;
     for (const track of tracks) {

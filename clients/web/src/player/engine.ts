@@ -18,8 +18,9 @@ import type { Choice } from './menu';
 import { KEEPS_SPEED, mimeType, play, secondsAhead, Source, type Playback } from './playback';
 import { qualityFor, Recovery, skipFor } from './recovery';
 import { nowSeconds } from './sightings';
-import { languageTrack } from './timed_text';
+import { languageTrack, replaceText, type ShownText } from './timed_text';
 import {
+  automaticLanguages,
   containsFirstTrack,
   label,
   ladderOf,
@@ -61,6 +62,8 @@ function storedPreference(): Preference {
 export class Engine {
   /** The stream has pictures, and this browser decodes none of them. */
   lacksCodec = false;
+  /** The languages of captions that come from speech recognition. */
+  automatic: string[] = [];
   private now: HlsEngine | InstantEngine | undefined;
   private offer: Offer = { videos: [], sounds: [] };
   private chosen = recall('quality') ?? AUTO;
@@ -193,6 +196,12 @@ export class Engine {
     );
   }
 
+  /** Shows an editor's correction, without loading the video again. */
+  replaceText(language: string, old: ShownText, text: string): void {
+    const tracks = this.captions().filter((track) => track.language.toLowerCase() === language);
+    for (const track of tracks) replaceText(track, old, text);
+  }
+
   choices(): Choice[] {
     const { videos, sounds } = this.offer;
     const shown = videos.find((v) => v.name === this.now?.playing);
@@ -249,6 +258,7 @@ export class Engine {
     this.offerUrl = url;
     this.hasNewQuality ||= this.offer.videos.length > known;
     this.languages = textLanguages(text);
+    this.automatic = automaticLanguages(text);
     for (const language of this.languages) languageTrack(this.video, language);
     this.lacksCodec = videos.length > 0 && this.offer.videos.length === 0;
     this.followSound();

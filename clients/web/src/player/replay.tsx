@@ -107,7 +107,7 @@ interface Props {
   toLive?: () => void;
 }
 
-function Body({ timeline, toLive }: Props) {
+export function ReplayBody({ timeline, toLive }: Props) {
   const list = useRef<HTMLOListElement>(null);
   useEffect(() => {
     const timer = setInterval(follow(timeline, list.current!), TICK_MS);
@@ -143,7 +143,7 @@ export function Replay(props: Props) {
           <FoldButton />
         </span>
       </header>
-      {isOpen && <Body {...props} />}
+      {isOpen && <ReplayBody {...props} />}
     </aside>
   );
 }

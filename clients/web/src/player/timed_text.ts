@@ -6,6 +6,8 @@ const LIVE_PIECE = /(\d+)\.\d+(\+?)$/;
 const HOLD_S = 1.5; // near the live edge, the next segment comes after its first picture
 const SAME_S = 0.1;
 
+const escaped = (text: string) => text.replaceAll('&', '&amp;').replaceAll('<', '&lt;');
+
 export function languageTrack(video: HTMLVideoElement, language: string): TextTrack {
   return trackOf(video, `text ${language}`, language);
 }
@@ -18,7 +20,7 @@ export function showPushed(video: HTMLVideoElement, message: string): void {
   const old = track.cues?.getCueById(id);
   if (old) track.removeCue(old);
   forget(track, video.currentTime - KEPT_S);
-  const text = message.slice(head.length).replaceAll('&', '&amp;').replaceAll('<', '&lt;');
+  const text = escaped(message.slice(head.length));
   if (text === '') return;
   track.addCue(Object.assign(new VTTCue(Number(from) / 1000, Number(to) / 1000, text), { id }));
 }
@@ -35,6 +37,21 @@ function joinPiece(track: TextTrack, piece: VTTCue, now: number): void {
   if (before) before.endTime = startTime;
   else if (startTime < now && now < startTime + HOLD_S) piece.endTime += now - startTime;
   track.addCue(piece);
+}
+
+/** A cue, with the times of the playlist in seconds. */
+export interface ShownText {
+  from: number;
+  to: number;
+  text: string;
+}
+
+/** Changes the cues that are loaded already. They keep their ids, so segments don't repeat them. */
+export function replaceText(track: TextTrack, old: ShownText, text: string): void {
+  for (const cue of [...(track.cues ?? [])] as VTTCue[]) {
+    const overlaps = cue.startTime < old.to - SAME_S && cue.endTime > old.from + SAME_S;
+    if (overlaps && cue.getCueAsHTML().textContent === old.text) cue.text = escaped(text);
+  }
 }
 
 /** The cues of a segment. A recording repeats a cue in each one; live segments have its pieces. */

@@ -69,6 +69,12 @@ export function textLanguages(master: string): string[] {
   return rows.flatMap((row) => /TYPE=SUBTITLES.*LANGUAGE="([^"]+)"/.exec(row)?.[1] ?? []);
 }
 
+/** The languages whose text comes from speech recognition. */
+export function automaticLanguages(master: string): string[] {
+  const rows = master.split('\n').filter((row) => row.includes('public.machine-generated'));
+  return textLanguages(rows.join('\n'));
+}
+
 /** "720p60" */
 export function label({ lines, rate }: Variant): string {
   return `${lines}p${rate > 40 ? Math.round(rate) : ''}`;

@@ -1,6 +1,5 @@
 // The captions of a recording, for its editors.
 import { useState } from 'preact/hooks';
-import { languageName } from '../app/format';
 import { useLoaded } from '../app/hooks';
 import { ask, type CaptionList, type CaptionTrack, type NewCaptions } from '../net/api';
 import { NoAnswer } from '../parts/empty';
@@ -10,7 +9,9 @@ import { CustomForm, type Values } from '../parts/form';
 import { Icon } from '../parts/icon';
 import { LanguageField } from '../parts/language_field';
 import { explain, invalid, Problem, type Why } from '../parts/problem';
+import { trackName } from '../player/caption_languages';
 import { readsEnglish, t } from '../text';
+import { transcriptLink } from '../videos/links';
 
 const FILE_BYTES_MAX = 8 << 20;
 
@@ -92,21 +93,46 @@ function Upload({ path, done }: { path: CaptionsPath; done(): void }) {
   );
 }
 
-function Track({ track, removed }: { track: CaptionTrack; removed(): void }) {
+interface Props {
+  channel: string;
+  broadcast: string;
+  changed?: () => void;
+  /** Opens the transcript, if this page has one. */
+  correct?: (language: string) => void;
+}
+
+interface TrackProps extends Omit<Props, 'changed'> {
+  track: CaptionTrack;
+  removed(): void;
+}
+
+function Track({ channel, broadcast, correct, track, removed }: TrackProps) {
   const [isAsking, setAsking] = useState(false);
   const [why, setWhy] = useState<Why>();
-  const name = languageName(track.language);
+  const name = trackName(track);
+  const open = (e: MouseEvent) => {
+    if (correct) e.preventDefault();
+    correct?.(track.language);
+  };
   const remove = async () => {
     const answer = await ask('DELETE', track.download as `${CaptionsPath}/${string}`);
     if (answer.ok) removed();
     else setWhy(answer);
   };
   return (
-    <li>
+    <li class="wrap">
       <div class="grow">
         <strong>{name}</strong>
         <p class="muted small">{t.captionsCount(track.cues)}</p>
       </div>
+      <a
+        class="btn"
+        href={transcriptLink(channel, broadcast, track.language)}
+        aria-label={`${t.correctCaptions}: ${name}`}
+        onClick={open}
+      >
+        {t.correctCaptions}
+      </a>
       <a class="btn" href={track.download} download aria-label={`${t.download}: ${name}`}>
         {t.download}
       </a>
@@ -130,13 +156,8 @@ function Track({ track, removed }: { track: CaptionTrack; removed(): void }) {
   );
 }
 
-interface Props {
-  channel: string;
-  broadcast: string;
-  changed(): void;
-}
-
-export function Captions({ channel, broadcast, changed }: Props) {
+export function Captions({ changed, ...video }: Props) {
+  const { channel, broadcast } = video;
   const path = `/api/channels/${channel}/broadcasts/${broadcast}/captions` as const;
   const { value, failed, again } = useLoaded(async () => {
     const answer = await ask<CaptionList>('GET', path);
@@ -145,16 +166,16 @@ export function Captions({ channel, broadcast, changed }: Props) {
   }, path);
   const done = () => {
     again();
-    changed();
+    changed?.();
   };
   if (failed && !value) return <NoAnswer again={again} />;
   return (
     <div class="box stack">
-      <h2 class="sr">{t.captionsTab}</h2>
+      <h2>{t.captionsTab}</h2>
       {value?.length === 0 && <p class="muted">{t.captionsNone}</p>}
       <ul class="list">
         {value?.map((track) => (
-          <Track key={track.language} track={track} removed={done} />
+          <Track key={track.language} {...video} track={track} removed={done} />
         ))}
       </ul>
       <Upload path={path} done={done} />

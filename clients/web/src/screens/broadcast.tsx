@@ -1,5 +1,5 @@
 // A video: a past broadcast or an upload.
-import { useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { useLoaded, useTitle } from '../app/hooks';
 import { clock, dateOf, hue } from '../app/format';
 import { categoryPath, type Place } from '../app/router';
@@ -13,28 +13,31 @@ import { Empty, NoAnswer } from '../parts/empty';
 import { FollowButton } from '../parts/follow';
 import { Icon } from '../parts/icon';
 import { later } from '../parts/later';
-import { LinkedText } from '../parts/linked_text';
 import { ReportButton } from '../parts/report';
 import { ShareButton } from '../parts/share';
 import { SupportButtons } from '../parts/subscribe';
 import { Tabs } from '../parts/tabs';
 import { useThanks } from '../parts/thanks';
-import { Replay } from '../player/replay';
+import { current } from '../player/current';
 import { Stage, StageMessage } from '../player/stage';
 import { OverStage } from '../player/stage_frame';
+import type { Timeline } from '../player/timeline';
 import { useTimeline } from '../player/use_timeline';
-import { Chapters } from '../recording/chapters';
 import { ClipButton } from '../recording/clips';
 import { CutButton } from '../recording/cut';
-import { t } from '../text';
+import { Description } from '../recording/description';
+import { usePanes } from '../recording/panes';
+import { playheadOf } from '../recording/playhead';
+import { t, withTexts } from '../text';
 import { startOf } from '../text/forms';
-import { useIsPhone } from '../videos/channel_tabs';
 import { MoreVideos } from '../videos/library';
 import { editorLink, videoLink } from '../videos/links';
 import { SeriesBar, useSeries, useUpNext } from '../videos/series';
 import { useEditor } from './channel';
 
-const Captions = later(async () => (await import('../recording/captions')).Captions);
+const Captions = later(
+  async () => (await withTexts('captions', import('../recording/captions'))).Captions,
+);
 const Gaps = later(
   async () => (await import('../recording/gaps')).Gaps,
   () => null,
@@ -49,6 +52,19 @@ const Ladder = later(
 );
 
 const CACHED_MS = 2000; // a relay and the browser each keep the master playlist for a second
+
+/** The player reads its master playlist once, but a transcription can add a language later. */
+function useNewLanguages(timeline: Timeline): void {
+  const languages = timeline.overview.value?.captions?.map((track) => track.language).join();
+  const known = useRef(languages);
+  useEffect(() => {
+    const isNew = known.current !== undefined && languages !== known.current;
+    known.current = languages;
+    if (!isNew) return undefined;
+    const timer = setTimeout(() => void current.peek()?.engine.learn(), CACHED_MS);
+    return () => clearTimeout(timer);
+  }, [languages]);
+}
 
 export default function PastBroadcast({ name, id, query }: Place) {
   useThanks(query);
@@ -66,9 +82,10 @@ export default function PastBroadcast({ name, id, query }: Place) {
   useTitle(title);
   const timeline = useTimeline(name, id)!;
   const isEditor = useEditor(name, value?.channel?.owner);
-  const [wanted, choose] = useKept('tab', 'chapters');
-  const isPhone = useIsPhone();
-  const lacksChapters = timeline.overview.value?.chapters.length === 0;
+  // It decides about the column beside the player, so it must not wait for the first picture.
+  useLayoutEffect(() => void timeline.load(true), [timeline]);
+  useNewLanguages(timeline);
+  const [wanted, choose] = useKept('tab', query.has('transcript') ? 'transcript' : 'chapters');
   const mayEdit = isEditor && one?.live === false;
   const [revision, revise] = useState(0); // new captions need a new player
   const reloadPlayer = () => {
@@ -79,14 +96,15 @@ export default function PastBroadcast({ name, id, query }: Place) {
   const hasChat = !one?.uploaded && !isOff;
   const series = useSeries(name, id, query.get('collection'));
   const upNext = useUpNext(name, series);
+  const panes = usePanes(
+    { timeline, hasChat, isEditor, hasEnded: one?.live === false, asked: query.get('transcript') },
+    choose,
+  );
   const isOffered: Record<string, boolean> = {
-    chapters: !lacksChapters,
     series: Boolean(series),
     past: true,
-    chat: hasChat && isPhone,
     captions: mayEdit,
   };
-  const tab = [wanted, 'chapters', 'series'].find((each) => isOffered[each]) ?? 'past';
   const asked = startOf(query.get('t') ?? '');
   const length = one?.live ? Infinity : (one?.duration_ms ?? 0) / 1000;
   // A position from the live stream was stored without the video's length.
@@ -96,18 +114,7 @@ export default function PastBroadcast({ name, id, query }: Place) {
   const isAllCut =
     timeline.overview.value?.live === false && timeline.playable(0) > timeline.duration;
   const gaps = timeline.overview.value?.gaps ?? [];
-  const tabs = [
-    { id: 'chat', title: t.chat, class: 'phone', content: null },
-    {
-      id: 'chapters',
-      title: t.chapters,
-      content: (
-        <>
-          <h2 class="sr">{t.chapters}</h2>
-          <Chapters timeline={timeline} isEditor={isEditor} />
-        </>
-      ),
-    },
+  const ownTabs = [
     {
       id: 'series',
       title: t.collection,
@@ -126,10 +133,14 @@ export default function PastBroadcast({ name, id, query }: Place) {
           channel={name}
           broadcast={id}
           changed={() => setTimeout(reloadPlayer, CACHED_MS)}
+          correct={panes.openTranscript}
         />
       ),
     },
   ].filter((each) => isOffered[each.id]);
+  const tabs = [...panes.below, ...ownTabs];
+  const tab =
+    [wanted, 'chapters', 'series'].find((id) => tabs.some((each) => each.id === id)) ?? 'past';
   if (value && !one) {
     return (
       <main class="page" id="main" tabIndex={-1}>
@@ -164,7 +175,11 @@ export default function PastBroadcast({ name, id, query }: Place) {
     );
   };
   return (
-    <div class={hasChat ? 'watch' : 'watch alone'} style={{ '--hue': hue(name) }} data-tab={tab}>
+    <div
+      class={panes.beside ? 'watch' : 'watch alone'}
+      style={{ '--hue': hue(name) }}
+      data-tab={tab}
+    >
       <main id="main" tabIndex={-1}>
         <OverStage.Provider value={upNext.notice}>{stage()}</OverStage.Provider>
         <div class="info">
@@ -224,9 +239,11 @@ export default function PastBroadcast({ name, id, query }: Place) {
         <div class="stack video-about">
           {series && <SeriesBar channel={name} place={series} />}
           {one?.description && (
-            <p class="box text" dir="auto">
-              <LinkedText text={one.description} />
-            </p>
+            <Description
+              text={one.description}
+              playhead={playheadOf(timeline)}
+              lengthMs={one.duration_ms}
+            />
           )}
         </div>
         {gaps.length > 0 && <Gaps gaps={gaps} />}
@@ -234,7 +251,7 @@ export default function PastBroadcast({ name, id, query }: Place) {
         {isEditor && one?.live === false && <Ladder channel={name} broadcast={id} />}
         <Tabs label={t.channel} tabs={tabs} chosen={tab} choose={choose} />
       </main>
-      {hasChat && <Replay timeline={timeline} />}
+      {panes.beside}
     </div>
   );
 }

@@ -26,7 +26,7 @@ import { LiveStage, StageMessage } from '../player/stage';
 import { OverStage, StageFrame } from '../player/stage_frame';
 import type { Timeline } from '../player/timeline';
 import { playedStream, useWatched } from '../player/watched';
-import { Missed } from '../recording/chapters';
+import { Missed } from '../recording/missed';
 import { ClipButton } from '../recording/clips';
 import { CutButton } from '../recording/cut';
 import { t } from '../text';

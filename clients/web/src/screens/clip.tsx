@@ -15,7 +15,10 @@ import { ShareButton } from '../parts/share';
 import { useThanks } from '../parts/thanks';
 import { Stage, StageMessage } from '../player/stage';
 import { Clips } from '../recording/clips';
+import { useClipPlayhead } from '../recording/playhead';
 import { t } from '../text';
+import { startOf } from '../text/forms';
+import { Transcript } from '../transcript/later';
 import { useEditor } from './channel';
 
 export default function OneClip({ name, id, query }: Place) {
@@ -31,6 +34,10 @@ export default function OneClip({ name, id, query }: Place) {
       {t.toChannel}
     </a>
   );
+  const playhead = useClipPlayhead(name, id);
+  const asked = startOf(query.get('t') ?? '');
+  const start = asked < (clip?.duration_ms ?? 0) / 1000 ? asked : undefined;
+  const tracks = clip?.captions?.filter((track) => track.cues > 0) ?? [];
   useTitle(clip?.title);
   const remove = async () => {
     if (!confirm(t.deleteClipSure)) return;
@@ -62,6 +69,8 @@ export default function OneClip({ name, id, query }: Place) {
                 channel={name}
                 thumbnail={clip.thumbnail}
                 about={{ title: clip.title || t.clip, page: `/${name}/clip/${id}` }}
+                start={start}
+                asked={start}
               />
             </div>
             <h1 dir="auto">{clip.title || t.clip}</h1>
@@ -106,10 +115,23 @@ export default function OneClip({ name, id, query }: Place) {
               )}
             </div>
           </div>
-          <section class="stack">
-            <h2>{t.moreClips}</h2>
-            <Clips channel={name} without={id} />
-          </section>
+          <div class="stack wide-gap">
+            {tracks.length > 0 && (
+              <section class="stack clip-transcript">
+                <h2>{t.transcript}</h2>
+                <Transcript
+                  path={`/api/channels/${name}/clips/${id}`}
+                  tracks={tracks}
+                  playhead={playhead}
+                  originMs={clip.from_ms}
+                />
+              </section>
+            )}
+            <section class="stack">
+              <h2>{t.moreClips}</h2>
+              <Clips channel={name} without={id} />
+            </section>
+          </div>
         </div>
       )}
       {!clip && withoutClip()}

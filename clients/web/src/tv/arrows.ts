@@ -11,7 +11,7 @@ export const SEEK_BAR = '.player:not(.compact) .seek *';
 /** They need arrows for their value, but only after Enter: otherwise nobody could pass them. */
 export const ADJUSTABLE = `${SLIDER}, [type^=date], [type=time]`;
 /** These lists move by themselves, and leave the arrow alone at their ends. */
-const LISTS = '.lines .message, .picker *';
+const LISTS = '.lines .message, .picker *, .cue-list *';
 /** In heights of the window. Text between two controls is shown on the way. */
 const LONGEST_JUMP = 0.75;
 

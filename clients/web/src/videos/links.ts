@@ -24,6 +24,23 @@ export function videoLink(channel: string, video: string, collection?: string): 
   return linkTo(channel, `/vod/${video}`, new URLSearchParams(collection && { collection }));
 }
 
+const startingAt = (ms: number) => new URLSearchParams({ t: String(Math.floor(ms / 1000)) });
+
+/** With `transcript`, the page opens the transcript in that language. */
+export function momentLink(channel: string, video: string, ms: number, transcript = ''): string {
+  const query = startingAt(ms);
+  if (transcript) query.set('transcript', transcript);
+  return linkTo(channel, `/vod/${video}`, query);
+}
+
+export function clipMomentLink(channel: string, clip: string, ms: number): string {
+  return linkTo(channel, `/clip/${clip}`, startingAt(ms));
+}
+
+export function transcriptLink(channel: string, video: string, language: string): string {
+  return linkTo(channel, `/vod/${video}`, new URLSearchParams({ transcript: language }));
+}
+
 /** Between a list and its editor, the list's search and order stay in the URL. */
 export function editorLink(channel: string, page: 'videos' | 'collections', id?: string): string {
   const path = `/-/go-live/${channel}/${page}`;

@@ -44,10 +44,12 @@ export class Controls {
   private readonly full = button('full', toggleFull);
   private readonly theatre = button('theatre', () => this.toggleTheatre());
   private readonly inset = button('pip', () => this.togglePicture());
-  private readonly cc = new CaptionChoice(
-    () => this.playing?.engine.captions() ?? [],
-    () => !this.layout.isCompact,
-  );
+  private readonly cc = new CaptionChoice({
+    tracks: () => this.playing?.engine.captions() ?? [],
+    isAutomatic: (language) => this.playing?.engine.automatic.includes(language) === true,
+    hasRoomForMenu: () => !this.layout.isCompact,
+    say: (text) => this.say(text),
+  });
   private readonly gear = button('settings', () => this.toggleMenu());
   private readonly menu = new Menu(this.gear);
   private readonly castButton = button('cast', () => void this.playing?.cast.choose());

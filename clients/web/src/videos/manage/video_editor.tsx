@@ -14,7 +14,7 @@ import { FormGroup } from '../../parts/form_group';
 import { Icon } from '../../parts/icon';
 import { later } from '../../parts/later';
 import { invalid } from '../../parts/problem';
-import { t } from '../../text';
+import { t, withTexts } from '../../text';
 import { WaitingNote } from '../../upgrade/note';
 import { editorLink, videoLink } from '../links';
 import { Deletion } from './bulk_bar';
@@ -23,6 +23,11 @@ import { ThumbnailForm } from './thumbnail';
 
 const AudienceButton = later(
   async () => (await import('../../audience/recording')).AudienceButton,
+  () => null,
+);
+
+const Captions = later(
+  async () => (await withTexts('captions', import('../../recording/captions'))).Captions,
   () => null,
 );
 
@@ -172,9 +177,12 @@ export function VideoEditor({ channel, id }: { channel: string; id: string }) {
         what={[t.description, t.recordedOn, t.chapters, t.videoThumbnail]}
       />
       <div class="side">
-        <div class="box stack">
-          <Details {...props} />
-          <ChaptersForm {...props} stored={chapters} />
+        <div class="stack wide-gap">
+          <div class="box stack">
+            <Details {...props} />
+            <ChaptersForm {...props} stored={chapters} />
+          </div>
+          {!video.live && <Captions channel={channel} broadcast={id} />}
         </div>
         <ThumbnailForm channel={channel} video={video} />
       </div>
