@@ -8,7 +8,7 @@ foreach(layer nodes/runtime nodes/site nodes/services)
   weir_layer(${layer} FOLDERS ${layer}
     DEPS base config config/move net log clients/log store media media/input views proto
       nodes/detour nodes/homes nodes/upstream ${shared_layers}
-    PKGS libsodium jansson libprotobuf-c libutf8proc libpcre2-8 fribidi)
+    PKGS libsodium jansson libprotobuf-c libutf8proc libpcre2-8 fribidi sqlite3)
   list(APPEND shared_layers ${layer})
 endforeach()
 # In DEPS, nodes/shared names all three.

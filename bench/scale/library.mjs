@@ -40,7 +40,7 @@ async function createAccounts(cluster, channels) {
   return { authorization: `Bearer ${token}` };
 }
 
-async function restart(node) {
+export async function restart(node) {
   await node.kill('SIGTERM');
   node.start();
   await until('the node', () => node.ended ?? node.get('/readyz'), WAIT_MS);
@@ -71,7 +71,7 @@ async function startSeconds(node, name, signal) {
 }
 
 /** Only the log runs meanwhile, so that the records have known offsets. */
-async function writeRecordings(cluster, channels) {
+export async function writeRecordings(cluster, channels) {
   const [node] = cluster.nodes;
   const config = readFileSync(node.config, 'utf8');
   writeFileSync(node.config, `${config}\nnode.roles = log\n`);

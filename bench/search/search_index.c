@@ -214,7 +214,7 @@ int main(int argc, char **argv)
         return 2;
     }
     uv_loop_t loop;
-    struct search_file file = {.folder = argv[1]};
+    struct search_file file = {.kind = &search_index_kind, .folder = argv[1]};
     check(uv_loop_init(&loop), &err);
     check(env_uv_new(&loop, &file.env, &err), &err);
     words_make();

@@ -294,8 +294,9 @@ json_t *api_gather(struct api_request *req, const struct api_home_step *step)
     return call_each(prepare(req, step, use_for_list(req)));
 }
 
-static json_t *call_homes_of(struct api_request *req, const struct api_home_step *step,
-                             enum use use, const json_t *channels)
+/* As `prepare`, but it skips each partition. */
+static struct step_calls *prepare_for_some(struct api_request *req,
+                                           const struct api_home_step *step, enum use use)
 {
     struct step_calls *s = prepare(req, step, use);
     if (s == NULL) {
@@ -304,6 +305,16 @@ static json_t *call_homes_of(struct api_request *req, const struct api_home_step
     assert(s->n_results > 0);
     for (uint32_t i = 0; i < s->n_results; i++) {
         s->results[i].is_skipped = true;
+    }
+    return s;
+}
+
+static json_t *call_homes_of(struct api_request *req, const struct api_home_step *step,
+                             enum use use, const json_t *channels)
+{
+    struct step_calls *s = prepare_for_some(req, step, use);
+    if (s == NULL) {
+        return NULL;
     }
     for (size_t i = 0; i < json_array_size(channels); i++) {
         const char *channel = json_string_value(json_array_get(channels, i));
@@ -322,6 +333,20 @@ json_t *api_try_homes_of(struct api_request *req, const struct api_home_step *st
                          const json_t *channels)
 {
     return call_homes_of(req, step, USE_REACHABLE, channels);
+}
+
+json_t *api_try_partitions(struct api_request *req, const struct api_home_step *step,
+                           const json_t *partitions)
+{
+    struct step_calls *s = prepare_for_some(req, step, USE_REACHABLE);
+    if (s == NULL) {
+        return NULL;
+    }
+    for (size_t i = 0; i < json_array_size(partitions); i++) {
+        const size_t partition = (size_t)json_integer_value(json_array_get(partitions, i));
+        s->results[partition % s->n_results].is_skipped = false;
+    }
+    return call_each(s);
 }
 
 bool api_needs_other_homes(const struct api_request *req)

@@ -94,6 +94,9 @@ json_t *api_ask_homes_of(struct api_request *req, const struct api_home_step *st
 /* The same, always as api_ask_reachable. */
 json_t *api_try_homes_of(struct api_request *req, const struct api_home_step *step,
                          const json_t *channels);
+/* The same for an array of the numbers of partitions. */
+json_t *api_try_partitions(struct api_request *req, const struct api_home_step *step,
+                           const json_t *partitions);
 /* For a paged list whose cursor is the member `channel` of an item, and then "/" and the
  * member `second`, unless that is NULL. The first function sends the list of those answers. The
  * step at the homes makes its list as usual, calls the second, and leaves out what it does not

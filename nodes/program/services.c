@@ -40,6 +40,7 @@
 #include "nodes/services/relays/relays.h"
 #include "nodes/services/speech/speech.h"
 #include "nodes/services/store_routes.h"
+#include "nodes/services/transcripts/transcripts.h"
 #include "store/bucket.h"
 #include "views/accounts/restored.h"
 #include "views/stop/crash_marks.h"
@@ -307,6 +308,8 @@ static const struct service shared[] = {
     {"relays", FRONT, relays_start, .close = relays_stop},
     {"forwarding", FRONT, in_node_start, .close = in_node_stop},
     {"directory", CONFIG_ROLE_EDGE | CONFIG_ROLE_API, directory_start, .close = directory_stop},
+    {"transcripts", CONFIG_ROLE_EDGE | CONFIG_ROLE_API, transcripts_start,
+     .stop = transcripts_stop},
     {"pictures", FRONT, pictures_start, .stop = pictures_stop},
     {"probes", FRONT, probes_start, .close = probes_stop},
     {"rules", FRONT, rules_start, .close = rules_stop},

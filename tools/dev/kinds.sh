@@ -43,7 +43,8 @@ run_lint() {
     bench-types)
         tests/e2e/node_modules/.bin/tsc --project bench/uptime &&
             tests/e2e/node_modules/.bin/tsc --project bench/picture &&
-            tests/e2e/node_modules/.bin/tsc --project bench/budget
+            tests/e2e/node_modules/.bin/tsc --project bench/budget &&
+            tests/e2e/node_modules/.bin/tsc --project bench/captions
         ;;
     comparison-types) tests/e2e/node_modules/.bin/tsc --project tests/e2e/release/comparison ;;
     clang-tidy) lint_clang_tidy ;;

@@ -149,11 +149,13 @@ int search_send_channels_of(struct search_sender *s, const char *user)
 static int send_broadcast(const struct search_sender *s, uint32_t partition,
                           const Weir__DirectoryEntry *entry)
 {
-    struct search_change *c =
-        change_new(entry->is_gone ? SEARCH_DELETE_BROADCAST : SEARCH_SET_BROADCAST);
+    const size_t description_len = strnlen(entry->description, FINDABLE_DESCRIPTION_MAX);
+    const size_t chapters_len = strnlen(entry->chapters, FINDABLE_CHAPTERS_MAX);
+    struct search_change *c = calloc(1, sizeof(*c) + description_len + 1 + chapters_len + 1);
     if (c == NULL) {
         return WEIR_ENOMEM;
     }
+    c->kind = entry->is_gone ? SEARCH_DELETE_BROADCAST : SEARCH_SET_BROADCAST;
     struct search_broadcast *b = &c->broadcast;
     *b = (struct search_broadcast){.id = entry->broadcast,
                                    .partition = partition,
@@ -166,6 +168,8 @@ static int send_broadcast(const struct search_sender *s, uint32_t partition,
     (void)snprintf(b->title, sizeof(b->title), "%s", entry->title);
     (void)snprintf(b->category, sizeof(b->category), "%s", entry->category);
     (void)snprintf(b->thumbnail_query, sizeof(b->thumbnail_query), "%s", entry->thumbnail_query);
+    b->description = memcpy(c->texts, entry->description, description_len);
+    b->chapters = memcpy(c->texts + description_len + 1, entry->chapters, chapters_len);
     search_worker_change(s->worker, c);
     return 0;
 }

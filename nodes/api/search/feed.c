@@ -547,6 +547,7 @@ static bool is_filling(void *data)
 static int start_worker(struct search_feed *f, struct error *err)
 {
     const struct search_file file = {
+        .kind = &search_index_kind,
         .env = f->node->env,
         .folder = views_folder(f->node->views),
         .keep_free_bytes = (uint64_t)f->node->config->log_free_mib_min << 20,

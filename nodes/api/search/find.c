@@ -13,7 +13,9 @@
 #define PUBLIC_END      (SEARCH_PROTECTED - 1)
 #define FIRST_COLUMN    2 /* of words, behind the place and the id */
 #define COLUMNS_MAX     8
-#define NAME_COLUMNS    2    /* title and name */
+#define NAME_COLUMNS    2 /* title and name */
+#define BASIC_COLUMNS   3 /* of a broadcast; its chapters and its description follow */
+#define BASIC_NAMES     "title_words channel_words category_words"
 #define INDEXED_LETTERS 4    /* FTS5 has an index of beginnings up to this length */
 #define FREQUENT_USES   2000 /* of a longer beginning: FTS5 would read them all first */
 #define FIND_SHARE_MIN  10 /* each find gets half of the time that is left, and at least a tenth */
@@ -83,6 +85,36 @@ static unsigned rank_of(enum search_match match, unsigned column)
     return column < NAME_COLUMNS ? (unsigned)match * COLUMNS_MAX + place : place;
 }
 
+static bool has_terms_in_basic_columns(sqlite3_stmt *row, const struct search_terms *terms)
+{
+    for (unsigned i = 0; i < terms->n; i++) {
+        const char *phrase = terms->words + terms->phrases[i].from;
+        bool is_found = false;
+        for (int column = 0; !is_found && column < BASIC_COLUMNS; column++) {
+            const char *words = search_text_at(row, FIRST_COLUMN + column);
+            is_found = search_words_find(words, phrase, terms->phrases[i].len) != NULL;
+        }
+        if (!is_found) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* For a row of broadcasts. */
+static enum search_details details_of(sqlite3_stmt *row, const struct search_terms *terms)
+{
+    const int chapters = FIRST_COLUMN + BASIC_COLUMNS;
+    if (sqlite3_column_count(row) <= chapters) {
+        return SEARCH_DETAILS_UNUSED;
+    }
+    if (!has_terms_in_basic_columns(row, terms)) {
+        return SEARCH_DETAILS_NEEDED;
+    }
+    const enum search_match match = search_terms_match(terms, search_text_at(row, chapters));
+    return match != SEARCH_NO_MATCH ? SEARCH_DETAILS_ADD : SEARCH_DETAILS_UNUSED;
+}
+
 /* The most important column of words is first. False: the scan needs no more rows. */
 static bool take_row(struct scan *scan, sqlite3_stmt *row, const struct search_terms *terms)
 {
@@ -97,20 +129,14 @@ static bool take_row(struct scan *scan, sqlite3_stmt *row, const struct search_t
             hit.column = column;
         }
     }
+    if (scan->list == SEARCH_BROADCASTS) {
+        hit.details = details_of(row, terms);
+    }
     scan->place = sqlite3_column_int64(row, 0);
     return scan->take(scan, hit, starts);
 }
 
 /* --- Expressions. Words are letters and digits, so they need no escapes --- */
-
-static unsigned count_letters(const char *text, size_t len)
-{
-    unsigned n = 0;
-    for (const uint8_t *at = (const uint8_t *)text, *end = at + len; at < end; n++) {
-        (void)search_code_point(&at, end);
-    }
-    return n;
-}
 
 static int put_known_words(struct search_finder *f, const char *phrase, size_t len,
                            size_t last_word)
@@ -142,7 +168,7 @@ static int put_phrase(struct search_finder *f, unsigned i)
     }
     const char *before = i == 0 ? "" : " AND ", *star = is_beginning ? " *" : "";
     bytes_printf(&f->all, "%s\"%.*s\"%s", before, (int)len, phrase, star);
-    if (count_letters(phrase + last_word, len - last_word) <= INDEXED_LETTERS) {
+    if (search_last_word_letters(phrase, len) <= INDEXED_LETTERS) {
         bytes_printf(&f->known, "%s\"%.*s\"%s", before, (int)len, phrase, star);
         return 0;
     }
@@ -228,7 +254,9 @@ static int scan_expression(struct search_finder *f, struct scan *scan)
     uint64_t began_ns = env_now_ns(index->file.env);
     const struct cpu_limit limit = cpu_limit_start(index->file.env, share_ns);
     index->limit = f->is_limited ? &limit : NULL;
-    int rc = scan_rows(f, lists[scan->list].find, (const char *)f->expression.data, scan);
+    const bool has_details = scan->list == SEARCH_BROADCASTS && f->reads_details;
+    int rc = scan_rows(f, has_details ? SEARCH_DETAILS_FIND : lists[scan->list].find,
+                       (const char *)f->expression.data, scan);
     uint64_t took_ns = MIN(env_now_ns(index->file.env) - began_ns, share_ns);
     f->left_ns -= MIN(took_ns, f->left_ns);
     return rc;
@@ -239,8 +267,10 @@ static int scan_phrases(struct search_finder *f, const struct bytes *phrases, st
     if (bytes_error(phrases) != 0) {
         return error_set(f->err, WEIR_ENOMEM, "search: out of memory");
     }
+    const bool skips_details = scan->list == SEARCH_BROADCASTS && !f->reads_details;
     bytes_reset(&f->expression);
-    bytes_put(&f->expression, phrases->data, phrases->len);
+    bytes_printf(&f->expression, "%s(%.*s)", skips_details ? "{" BASIC_NAMES "} : " : "",
+                 (int)phrases->len, (const char *)phrases->data);
     return scan_expression(f, scan);
 }
 

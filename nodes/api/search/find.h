@@ -9,6 +9,7 @@ struct search_hit {
     int64_t id;
     unsigned rank;   /* of the best column; 0: the phrases are in several columns */
     unsigned column; /* that column, from 0 */
+    enum search_details details;
     struct search_cursor behind;
 };
 struct search_hits {
@@ -19,6 +20,7 @@ struct search_hits {
 struct search_finder {
     struct search_index *index;
     const char *scopes; /* as in the query */
+    bool reads_details; /* the same */
     struct search_terms terms;
     bool is_limited;
     uint64_t left_ns;

@@ -16,6 +16,8 @@
 #define WORDS_BYTES_MAX 65536
 #define UNLIMITED_PAGES 2048 /* 8 MiB */
 
+const struct search_file_kind search_index_kind = {SEARCH_FILE_NAME, SEARCH_FILE_VERSION};
+
 /* --- Functions for SQL --- */
 
 /* words(TEXT) */
@@ -184,11 +186,7 @@ static bool is_in_transaction(const struct search_index *index)
 
 int search_index_begin(struct search_index *index, struct error *err)
 {
-    if (is_in_transaction(index)) {
-        return 0;
-    }
-    int rc = search_db_run(index->db, "BEGIN", err);
-    return rc == 0 ? search_file_limit_growth(&index->file, index->db, err) : rc;
+    return search_file_begin(&index->file, index->db, err);
 }
 
 /* A new index is one transaction, so that each page is written about once. */
@@ -495,6 +493,8 @@ int search_index_broadcast(struct search_index *index, const struct search_broad
     row_text(index, &row, 9, row.scope);
     row_number(index, &row, 10, b->date_ms);
     row_text(index, &row, 11, b->thumbnail_query);
+    row_text(index, &row, 12, b->description != NULL ? b->description : "");
+    row_text(index, &row, 13, b->chapters != NULL ? b->chapters : "");
     return video_put(index, &row, b->partition, err);
 }
 

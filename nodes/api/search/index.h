@@ -1,4 +1,4 @@
-/* The search index: channels, past broadcasts and clips in SQLite (nodes/api/search/file.h).
+/* The search index: channels, past broadcasts and clips in SQLite (nodes/services/search/file.h).
  *
  *     create --- changes are only stored ---------------+
  *                                                       +--- complete ---> queries and changes
@@ -16,15 +16,19 @@
 #include <jansson.h>
 
 #include "nodes/api/search/cursor.h"
-#include "nodes/api/search/file.h"
 #include "nodes/api/search/position.h"
 #include "nodes/api/search/scope.h"
-#include "nodes/api/search/text.h"
 #include "nodes/services/directory/bookmarks.h"
+#include "nodes/services/search/file.h"
+#include "nodes/services/search/text.h"
 #include "nodes/site/shown_name.h"
 #include "views/accounts/accounts.h"
 #include "views/lifecycle/lifecycle.h"
 #include "views/recording/recording.h"
+
+#define SEARCH_FILE_NAME    "search.db"
+#define SEARCH_FILE_VERSION 4
+extern const struct search_file_kind search_index_kind;
 
 #define SEARCH_RESULTS_MAX   50
 #define SEARCH_ROWS_MAX      64 /* of one list, in one query */
@@ -69,6 +73,7 @@ struct search_broadcast {
     bool has_thumbnail;
     char thumbnail_query[32];
     char title[LIFECYCLE_TITLE_MAX + 1], category[LIFECYCLE_CATEGORY_MAX + 1];
+    const char *description, *chapters; /* as in struct findable_texts; NULL: none */
 };
 int search_index_broadcast(struct search_index *index, const struct search_broadcast *broadcast,
                            struct error *err);
@@ -127,9 +132,17 @@ int search_index_purge_step(struct search_index *index, struct error *err);
 
 #define SEARCH_TIME_NS 10000000u
 
+/* What a video's description and chapters have to do with its match. */
+enum search_details {
+    SEARCH_DETAILS_UNUSED,
+    SEARCH_DETAILS_ADD,    /* it matches without them, but so do its chapters */
+    SEARCH_DETAILS_NEEDED, /* it matches only with them */
+};
+
 /* About one item of an answer. */
 struct search_note {
     struct search_cursor behind;
+    enum search_details details;
     bool is_protected;
     bool has_stream; /* the query's scopes include the row of this channel's stream */
     bool is_stream;  /* this is that row */
@@ -139,6 +152,7 @@ struct search_query {
     char text[SEARCH_QUERY_MAX + 1];
     bool is_newest;     /* all broadcasts by their age; the other lists must have ended */
     bool suggests;      /* `meant`, if it finds nothing */
+    bool reads_details; /* also the descriptions and chapters of videos */
     unsigned limit;     /* of each list */
     const char *scopes; /* scope.h; NULL: only public rows */
     struct search_cursor at[SEARCH_LISTS];                   /* the query advances them */

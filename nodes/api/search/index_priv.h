@@ -5,6 +5,7 @@
 #include "base/system/cpu_limit.h"
 #include "nodes/api/search/index.h"
 #include "nodes/api/search/words.h"
+#include "nodes/services/search/purge.h"
 
 /* Rows are read in the order of their ids: live channels, then the others from the oldest on;
  * broadcasts and clips from the newest on. Ids follow from the content, so that all nodes have the same
@@ -44,7 +45,6 @@ enum search_statement {
     SEARCH_BOOKMARK_REMOVE,
     SEARCH_BOOKMARKS_READ,
     SEARCH_CLUSTER_SET,
-    SEARCH_PURGE_END,
     SEARCH_CHANNELS_FIND, /* from here on they need the completed tables */
     SEARCH_CHANNEL_NAMED,
     SEARCH_CHANNEL_READ,
@@ -53,6 +53,7 @@ enum search_statement {
     SEARCH_CATEGORIES_FIND,
     SEARCH_CATEGORY_READ,
     SEARCH_BROADCASTS_FIND,
+    SEARCH_DETAILS_FIND,
     SEARCH_BROADCASTS_ALL,
     SEARCH_BROADCAST_READ,
     SEARCH_CLIPS_FIND,
@@ -80,11 +81,7 @@ struct search_index {
     const struct cpu_limit *limit; /* of the running statement; NULL: none */
     uint64_t query_ns;             /* SEARCH_TIME_NS */
     int64_t unlimited_pages;       /* an index of up to so many has no limit of time */
-    struct {
-        enum { PURGE_NONE, PURGE_BEGIN_TABLE, PURGE_MERGE } step;
-        unsigned table;
-        int64_t began_ms, n_removals;
-    } purge;
+    struct search_purge purge;
 };
 
 /* --- tables.c --- */

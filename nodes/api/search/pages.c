@@ -1,8 +1,8 @@
 /* The endpoints of the search and of the newest videos.
  *
- *     search_ask --> search_ask_rights --> take_rows --> respond
- *         ^                                    |
- *         +-------- rows were hidden ----------+
+ *     search_ask --> search_ask_rights --> search_ask_details --> take_rows --> respond
+ *         ^                                                           |
+ *         +-------------------- rows were hidden ---------------------+
  *
  * A page is filled with visible rows, and has a `next` only if one more follows. So neither its
  * length nor its cursor tells that a hidden row has matched.
@@ -13,11 +13,14 @@
 #include <sys/param.h>
 
 #include "nodes/api/follows/follows.h"
+#include "nodes/api/search/details.h"
 #include "nodes/api/search/search.h"
+#include "nodes/api/search/spoken.h"
 #include "nodes/api/search/visibility.h"
 #include "nodes/runtime/channel_owner.h"
 #include "nodes/runtime/conventions.h"
 #include "nodes/runtime/json/build.h"
+#include "nodes/services/transcripts/transcripts.h"
 #include "nodes/site/audience/right.h"
 #include "nodes/site/fair_list.h"
 #include "views/text.h"
@@ -52,8 +55,10 @@ struct page {
     struct search_query query;
     unsigned limit, n_rounds;
     bool is_incomplete;
-    json_t *follows; /* the user's channels, as keys; NULL: no tie matters */
-    bool is_filled;  /* further rounds only look for other accounts */
+    json_t *follows;       /* the user's channels, as keys; NULL: no tie matters */
+    bool is_filled;        /* further rounds only look for other accounts */
+    const json_t *details; /* what the homes have said about this round's videos; may be NULL */
+    json_t *spoken;        /* the fields about captions; NULL: it has none */
     struct page_list lists[SEARCH_LISTS];
 };
 
@@ -103,7 +108,7 @@ static json_t *found_json(struct views *views, const struct page *page)
                                            : json_null()),
                     JSON_WHEN(json_object_size(next) > 0, JSON_SHARE("next", next)));
     json_decref(next);
-    return found;
+    return page->spoken != NULL ? json_with_fields(found, json_incref(page->spoken)) : found;
 }
 
 static json_t *newest_json(const struct page *page)
@@ -190,7 +195,8 @@ static void take_list(struct api_request *req, struct page *page,
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const struct search_note *note = &page->query.notes[list][i];
         json_t *row = json_array_get(rows, i);
-        if (is_refused(req, page, row) || !search_admit_row(req, rights, list, note, row)) {
+        if (is_refused(req, page, row) || !search_admit_row(req, rights, list, note, row) ||
+            !search_confirm_details(req, page->details, note, row)) {
             continue;
         }
         page->query.suggests = false;
@@ -277,7 +283,8 @@ static bool fill_page(struct api_request *req, struct page *page)
         struct search_rights rights;
         check_partitions(req, page);
         if (!search_ask(req, &page->query, &page->job) ||
-            !search_ask_rights(req, &page->query, page->job.answer, &rights)) {
+            !search_ask_rights(req, &page->query, page->job.answer, &rights) ||
+            !search_ask_details(req, &page->query, page->job.answer, &page->details)) {
             return false;
         }
         check_partitions(req, page); /* one may have gone during the waits */
@@ -384,6 +391,20 @@ static bool depends_on_ties(const struct api_request *req, const struct page *pa
            (page->query.is_newest && ties_have_refusal(req->views, req->user.name));
 }
 
+/* Only a first page has captions. A word that was said needs no suggestion. */
+static bool find_spoken(struct api_request *req, struct page *page)
+{
+    const char *after = api_query_text(req, "after");
+    if (!page->query.reads_details || (after != NULL && after[0] != '\0')) {
+        return true;
+    }
+    page->spoken = search_ask_spoken(req, page->query.text, page->limit);
+    if (json_array_size(json_object_get(page->spoken, "spoken")) > 0) {
+        page->query.suggests = false;
+    }
+    return page->spoken != NULL;
+}
+
 static void serve_page(struct api_request *req, struct page *page)
 {
     const uint64_t limit = api_query_number(req, "limit", LIMIT_DEFAULT);
@@ -401,7 +422,7 @@ static void serve_page(struct api_request *req, struct page *page)
     if (depends_on_ties(req, page, spreads) && !fetch_follows(req, page)) {
         return;
     }
-    if (fill_page(req, page)) {
+    if (find_spoken(req, page) && fill_page(req, page)) {
         respond(req, page);
     }
 }
@@ -415,6 +436,10 @@ static void get_search(struct api_request *req)
     }
     text_copy(page->query.text, sizeof(page->query.text), text);
     page->query.suggests = true;
+    page->query.reads_details = api_query_number(req, "passages", 0) == 1;
+    if (page->query.reads_details && req->ex != NULL) {
+        http_keep_private(req->ex); /* a cache could show words after their cut */
+    }
     serve_page(req, page);
 }
 
@@ -434,11 +459,11 @@ static void get_newest(struct api_request *req)
 
 const struct endpoint api_search[] = {
     API_ROW("GET", "/api/search", API_ANYONE, AT_CHOSEN, UNCACHED, get_search,
-            TAKES(QUERY_FIELD, PAGE_FIELDS, SHARED_FIELD), "Found",
+            TAKES(QUERY_FIELD, PASSAGES_FIELD, PAGE_FIELDS, SHARED_FIELD), "Found",
             "channels, categories, broadcasts and clips that match; `after` continues one list",
             .cache_by = "q limit after shared spread"),
     API_ROW("GET", "/api/me/search", API_USER, AT_CHOSEN, UNCACHED, get_search,
-            TAKES(QUERY_FIELD, PAGE_FIELDS), "Found",
+            TAKES(QUERY_FIELD, PASSAGES_FIELD, PAGE_FIELDS), "Found",
             "the search, with all that the user may watch", .ignores_private = true),
     API_ROW("GET", "/api/videos", API_ANYONE, AT_CHOSEN, UNCACHED, get_newest,
             TAKES(PAGE_FIELDS, SHARED_FIELD), "NewVideos", "the site's newest public videos",

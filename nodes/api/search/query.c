@@ -104,6 +104,7 @@ static int find_meant(struct search_finder *f, json_t *answer)
     if (rc != 0 || !is_corrected || f->terms.n == 0) {
         return rc;
     }
+    f->reads_details = false;
     rc = search_find_matches(f, SEARCH_CHANNELS, &(struct search_cursor){.stage = SEARCH_RANKED},
                              &channels);
     if (rc == 0) {
@@ -132,6 +133,7 @@ static int fill_list(struct search_finder *f, struct search_query *query, enum s
             rc = error_set(f->err, WEIR_ENOMEM, "search: out of memory");
         }
         note->behind = hits.at[i].behind;
+        note->details = hits.at[i].details;
     }
     return rc;
 }
@@ -165,6 +167,7 @@ int search_index_query(struct search_index *index, struct search_query *query, j
     struct search_finder f;
     json_t *answer = json_object();
     int rc = search_finder_open(&f, index, query->scopes, err);
+    f.reads_details = query->reads_details;
     if (rc == 0) {
         rc = search_finder_set_terms(&f, query->text);
     }

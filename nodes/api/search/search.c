@@ -6,7 +6,9 @@
 #include "base/logging.h"
 #include "base/text/strbuf.h"
 #include "nodes/api/homes.h"
+#include "nodes/api/search/details.h"
 #include "nodes/api/search/feed.h"
+#include "nodes/api/search/spoken.h"
 #include "nodes/api/search/visibility.h"
 #include "nodes/api/subject.h"
 #include "nodes/services/forwarding/forward.h"
@@ -188,7 +190,7 @@ bool search_start_names_in_language(struct api_request *req, const char *languag
 }
 
 const struct api_subject api_subject_search = {
-    .home_steps = API_HOME_STEPS(&home_search_rights),
+    .home_steps = API_HOME_STEPS(&home_search_rights, &home_search_details, &home_search_spoken),
     .start = search_start,
     .stop = search_stop,
 };

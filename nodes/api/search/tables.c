@@ -37,7 +37,8 @@ static const char tables[] =
     "CREATE TABLE broadcast(id INTEGER PRIMARY KEY, channel TEXT, broadcast INTEGER,"
     " digest INTEGER, title TEXT, category TEXT, started_ms INTEGER, duration_ms INTEGER,"
     " has_thumbnail INTEGER, title_words TEXT, channel_words TEXT, category_words TEXT,"
-    " scope TEXT, date_ms INTEGER, thumbnail_query TEXT, UNIQUE(channel, broadcast));"
+    " scope TEXT, date_ms INTEGER, thumbnail_query TEXT, about_words TEXT,"
+    " chapter_words TEXT, UNIQUE(channel, broadcast));"
     "CREATE TABLE clip(id INTEGER PRIMARY KEY, channel TEXT, clip INTEGER, digest INTEGER,"
     " title_words TEXT, channel_words TEXT, json TEXT, scope TEXT, UNIQUE(channel, clip));"
     "CREATE TABLE listed(kind INTEGER, channel TEXT, number INTEGER, part INTEGER, pass INTEGER,"
@@ -72,16 +73,18 @@ const char *const search_text_tables[] = {"channel_text", "category_text", "broa
 
 #define CHANNEL_COLUMNS                                                                            \
     "title_words, name_words, category_words, alias_words, tag_words, about_words, scope"
-#define BROADCAST_COLUMNS "title_words, channel_words, category_words, scope"
-#define CLIP_COLUMNS      "title_words, channel_words, scope"
-#define OPTIONS           "tokenize = 'ascii', columnsize = 0, prefix = '1 2 3 4'"
+#define BROADCAST_COLUMNS                                                                          \
+    "title_words, channel_words, category_words, about_words, chapter_words, scope"
+#define CLIP_COLUMNS "title_words, channel_words, scope"
+#define OPTIONS      "tokenize = 'ascii', columnsize = 0, prefix = '1 2 3 4'"
 
 /* Of a trigger's `row`: "new" or "old". */
 #define CHANNEL_VALUES(row)                                                                        \
     row ".id, " row ".title_words, " row ".name_words, " row ".category_words, " row               \
         ".alias_words, " row ".tag_words, " row ".about_words, " row ".scope"
 #define BROADCAST_VALUES(row)                                                                      \
-    row ".id, " row ".title_words, " row ".channel_words, " row ".category_words, " row ".scope"
+    row ".id, " row ".title_words, " row ".channel_words, " row ".category_words, " row            \
+        ".about_words, " row ".chapter_words, " row ".scope"
 #define CLIP_VALUES(row) row ".id, " row ".title_words, " row ".channel_words, " row ".scope"
 /* Those with live channels are found first. */
 #define CATEGORY_VALUES(row) row ".id + (" row ".n_live = 0) * " NOT_LIVE ", " row ".words"
@@ -187,6 +190,12 @@ static const struct {
 #define MATCHING(table)                                                                            \
     " WHERE " table " MATCH ?1 AND " table ".rowid > ?2 AND " table ".rowid <= ?3"                 \
     " ORDER BY " table ".rowid"
+#define BROADCAST_WORDS                                                                            \
+    "broadcast.id, broadcast.id, broadcast.title_words, broadcast.channel_words, "                 \
+    "broadcast.category_words"
+#define MATCHING_BROADCASTS                                                                        \
+    " FROM broadcast_text JOIN broadcast ON broadcast.id = broadcast_text.rowid" MATCHING(         \
+        "broadcast_text")
 #define NAMES_IN(column)                                                                           \
     "SELECT name FROM channel WHERE " column " = ?1 AND (part, name) > (?2, ?3)"                   \
     " ORDER BY part, name LIMIT ?4"
@@ -207,8 +216,9 @@ const char *const search_statements[SEARCH_STATEMENTS] = {
     [SEARCH_OWNER_REMOVE] = "DELETE FROM channel WHERE owner = ?1",
     [SEARCH_BROADCAST_SAME] =
         "SELECT id FROM broadcast WHERE channel = ?1 AND broadcast = ?2 AND digest = ?3",
-    [SEARCH_BROADCAST_ADD] = "INSERT OR IGNORE INTO broadcast VALUES(?12, ?1, ?2, ?3, ?4, ?5, ?6,"
-                             " ?7, ?8, words(?4), words(?1), words(?5), ?9, ?10, ?11)",
+    [SEARCH_BROADCAST_ADD] = "INSERT OR IGNORE INTO broadcast VALUES(?14, ?1, ?2, ?3, ?4, ?5, ?6,"
+                             " ?7, ?8, words(?4), words(?1), words(?5), ?9, ?10, ?11,"
+                             " words(?12), words(?13))",
     [SEARCH_BROADCAST_REMOVE] = "DELETE FROM broadcast WHERE channel = ?1 AND broadcast = ?2",
     [SEARCH_CLIP_SAME] = "SELECT id FROM clip WHERE channel = ?1 AND clip = ?2 AND digest = ?3",
     [SEARCH_CLIP_ADD] =
@@ -229,7 +239,6 @@ const char *const search_statements[SEARCH_STATEMENTS] = {
     [SEARCH_BOOKMARK_REMOVE] = "DELETE FROM bookmark WHERE part = ?1",
     [SEARCH_BOOKMARKS_READ] = "SELECT part, data FROM bookmark",
     [SEARCH_CLUSTER_SET] = "UPDATE state SET cluster = ?1 WHERE cluster <> ?1",
-    [SEARCH_PURGE_END] = "UPDATE state SET removals = removals - ?1, purged_ms = ?2",
     [SEARCH_CHANNELS_FIND] =
         "SELECT " CHANNEL_WORDS
         " FROM channel_text JOIN channel ON channel.id = channel_text.rowid" MATCHING(
@@ -252,11 +261,9 @@ const char *const search_statements[SEARCH_STATEMENTS] = {
     [SEARCH_CATEGORY_READ] = "SELECT channel.category, category.n_live"
                              " FROM channel JOIN category ON category.id = channel.category_id"
                              " WHERE channel.id = ?1",
-    [SEARCH_BROADCASTS_FIND] =
-        "SELECT broadcast.id, broadcast.id, broadcast.title_words, broadcast.channel_words,"
-        " broadcast.category_words"
-        " FROM broadcast_text JOIN broadcast ON broadcast.id = broadcast_text.rowid" MATCHING(
-            "broadcast_text"),
+    [SEARCH_BROADCASTS_FIND] = "SELECT " BROADCAST_WORDS MATCHING_BROADCASTS,
+    [SEARCH_DETAILS_FIND] = "SELECT " BROADCAST_WORDS
+                            ", broadcast.chapter_words, broadcast.about_words" MATCHING_BROADCASTS,
     [SEARCH_BROADCASTS_ALL] = "SELECT id, id FROM broadcast WHERE id > ?2 AND id <= ?3 ORDER BY id",
     [SEARCH_BROADCAST_READ] =
         "SELECT b.channel, coalesce(c.display_name, b.channel), b.broadcast, b.title,"
@@ -300,7 +307,7 @@ int search_tables_complete(sqlite3 *db, struct error *err)
     for (size_t i = 0; rc == 0 && i < sizeof(texts) / sizeof(texts[0]); i++) {
         rc = search_db_run(db, texts[i], err);
     }
-    /* With a higher `usermerge`, a purge could end in the middle of a merge. */
+    /* For purges */
     for (const char *const *table = search_text_tables; rc == 0 && *table != NULL; table++) {
         (void)snprintf(sql, sizeof(sql), "INSERT INTO %s(%s, rank) VALUES('usermerge', 2)", *table,
                        *table);

@@ -1,14 +1,6 @@
-/* The index's position and bookmarks, and its purges.
- *
- * FTS5 only notes that a row's words are gone. A purge merges all segments of each table, which
- * drops them. Then it empties the write-ahead log, which has earlier contents of pages. */
-#include <stdio.h>
-#include <stdlib.h>
-#include <sys/param.h>
-
+/* The index's position and bookmarks, and its purges. */
 #include "nodes/api/search/index_priv.h"
 
-#define MERGE_PAGES 16 /* of one step */
 /* The sum of both topics' offsets must fit. */
 #define OFFSET_MAX (INT64_MAX / 2 / CONFIG_PARTITIONS_MAX)
 
@@ -129,60 +121,13 @@ int search_index_bookmarks(struct search_index *index, struct directory_bookmark
 
 bool search_index_is_purging(const struct search_index *index)
 {
-    return index->purge.step != PURGE_NONE;
+    return search_purge_is_running(&index->purge);
 }
 
 int search_index_begin_purge(struct search_index *index, int64_t now_ms, int64_t interval_ms,
                              struct error *err)
 {
-    int64_t n_removals = 0, purged_ms = 0;
-    if (search_index_is_purging(index)) {
-        return 0;
-    }
-    int rc = search_db_number(index->db, "SELECT removals FROM state", &n_removals, err);
-    if (rc == 0) {
-        rc = search_db_number(index->db, "SELECT purged_ms FROM state", &purged_ms, err);
-    }
-    /* The clock may have gone back. */
-    if (rc == 0 && n_removals > 0 && llabs(now_ms - MAX(purged_ms, 0)) >= interval_ms) {
-        index->purge.step = PURGE_BEGIN_TABLE;
-        index->purge.table = 0;
-        index->purge.began_ms = now_ms;
-        index->purge.n_removals = n_removals;
-    }
-    return rc;
-}
-
-/* A negative number of pages begins a merge of all segments, and a positive one continues it. FTS5
- * has found no work if it has changed fewer than two rows. */
-static int merge(struct search_index *index, struct error *err)
-{
-    char sql[128];
-    const char *table = search_text_tables[index->purge.table];
-    bool begins = index->purge.step == PURGE_BEGIN_TABLE;
-    (void)snprintf(sql, sizeof(sql), "INSERT INTO %s(%s, rank) VALUES('merge', %d)", table, table,
-                   begins ? -MERGE_PAGES : MERGE_PAGES);
-    unsigned before = (unsigned)sqlite3_total_changes(index->db);
-    int rc = search_db_run(index->db, sql, err);
-    unsigned n_changed = (unsigned)sqlite3_total_changes(index->db) - before;
-    if (begins || n_changed >= 2) {
-        index->purge.step = PURGE_MERGE;
-    } else {
-        index->purge.step = PURGE_BEGIN_TABLE;
-        index->purge.table++;
-    }
-    return rc;
-}
-
-/* The end is noted last, so a crash repeats the purge. */
-static int end_purge(struct search_index *index, struct error *err)
-{
-    sqlite3_stmt *stmt = index->statements[SEARCH_PURGE_END];
-    index->purge.step = PURGE_NONE;
-    int rc = search_db_run(index->db, "PRAGMA main.wal_checkpoint(TRUNCATE)", err);
-    (void)sqlite3_bind_int64(stmt, 1, index->purge.n_removals);
-    (void)sqlite3_bind_int64(stmt, 2, index->purge.began_ms);
-    return rc == 0 ? search_index_run(index, SEARCH_PURGE_END, err) : rc;
+    return search_purge_begin(&index->purge, index->db, now_ms, interval_ms, err);
 }
 
 int search_index_purge_step(struct search_index *index, struct error *err)
@@ -191,11 +136,5 @@ int search_index_purge_step(struct search_index *index, struct error *err)
     if (rc != 0) {
         return rc;
     }
-    if (search_text_tables[index->purge.table] == NULL) {
-        rc = end_purge(index, err);
-    } else {
-        rc = search_index_begin(index, err);
-        rc = rc == 0 ? merge(index, err) : rc;
-    }
-    return rc == 0 ? search_index_commit(index, err) : rc;
+    return search_purge_step(&index->purge, &index->file, index->db, search_text_tables, err);
 }

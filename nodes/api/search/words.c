@@ -7,7 +7,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "nodes/api/search/file.h"
+#include "nodes/services/search/file.h"
 
 #define LETTERS_MAX     32
 #define LETTERS_MIN     3  /* shorter words are near everything */

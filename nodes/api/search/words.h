@@ -4,7 +4,7 @@
 #define NODES_API_SEARCH_WORDS_H
 
 #include "base/error.h"
-#include "nodes/api/search/text.h"
+#include "nodes/services/search/text.h"
 
 #define SEARCH_READS_MAX       1500 /* of the table, for all corrections of a query */
 #define SEARCH_WORD_SIZE       (4 * SEARCH_QUERY_MAX)

@@ -3,22 +3,14 @@
 #include <pthread.h>
 #include <stdlib.h>
 
-#define CHANGES_AT_ONCE 64 /* in one commit; a search may wait for it */
-
 struct search_worker {
     struct env *env;
     struct search_file file;
     struct search_worker_events events;
-    pthread_t thread;
-    pthread_mutex_t lock;
-    pthread_cond_t work;
-    atomic_bool leaving;  /* running calls of the index end */
+    struct search_thread thread;
     atomic_bool complete; /* the index answers searches */
-    /* Under the lock: */
-    bool is_stopping;
-    struct list jobs, changes;
-    unsigned n_jobs, n_changes;
-    int failure; /* the last one */
+    pthread_mutex_t lock; /* of these two: */
+    int failure;          /* the last one */
     struct error why;
     /* The thread's, and after it the loop's: */
     struct search_index *index; /* NULL: none, or it failed */
@@ -28,7 +20,6 @@ struct search_worker {
     struct error why_not_stored;
     struct env_post opened, failed, closed;
     /* The loop's: */
-    uint64_t n_given;
     void (*on_closed)(void *data); /* not NULL: it is being freed */
     void *closed_data;
 };
@@ -45,8 +36,9 @@ static void change_free(struct search_change *c)
 
 /* --- The thread --- */
 
-static void index_close(struct search_worker *w)
+static void index_close(void *worker)
 {
+    struct search_worker *w = worker;
     atomic_store(&w->complete, false);
     search_index_close(w->index);
     w->index = NULL;
@@ -67,9 +59,10 @@ static void on_opened(struct env_post *post)
     }
 }
 
-static void index_open(struct search_worker *w)
+static void index_open(void *worker)
 {
-    int rc = search_index_open(&w->file, &w->leaving, &w->index, &w->why_not_stored);
+    struct search_worker *w = worker;
+    int rc = search_index_open(&w->file, &w->thread.leaving, &w->index, &w->why_not_stored);
     if (rc == 0) {
         rc = search_index_position(w->index, &w->stored, &w->why_not_stored);
     }
@@ -98,7 +91,7 @@ static void on_index_failed(struct env_post *post)
 /* A call that the end of the worker has interrupted leaves a file that is still good. */
 static void index_fail(struct search_worker *w, int code, const struct error *why)
 {
-    if (atomic_load(&w->leaving)) {
+    if (atomic_load(&w->thread.leaving)) {
         index_close(w);
         return;
     }
@@ -112,9 +105,10 @@ static void index_fail(struct search_worker *w, int code, const struct error *wh
 
 static int index_reset(struct search_worker *w, bool has_file, struct error *err)
 {
-    const struct search_file in_memory = {.env = w->env};
+    const struct search_file in_memory = {.kind = w->file.kind, .env = w->env};
     (void)index_delete(w, NULL); /* a new file tries again */
-    return search_index_create(has_file ? &w->file : &in_memory, &w->leaving, &w->index, err);
+    return search_index_create(has_file ? &w->file : &in_memory, &w->thread.leaving, &w->index,
+                               err);
 }
 
 static int index_complete(struct search_worker *w, struct error *err)
@@ -170,26 +164,17 @@ static int apply(struct search_worker *w, const struct search_change *c, struct 
     return 0;
 }
 
-/* NULL: there is none, or a search waits. */
-static struct search_change *take_change(struct search_worker *w)
+static void apply_changes(void *worker)
 {
-    (void)pthread_mutex_lock(&w->lock);
-    bool may_take = (w->n_jobs == 0 || w->is_stopping) && !atomic_load(&w->leaving);
-    struct list *link = may_take ? list_pop(&w->changes) : NULL;
-    w->n_changes -= link != NULL;
-    (void)pthread_mutex_unlock(&w->lock);
-    return link != NULL ? list_entry(link, struct search_change, link) : NULL;
-}
-
-static void apply_changes(struct search_worker *w)
-{
+    struct search_worker *w = worker;
     struct error err = {0};
     int rc = 0;
-    for (unsigned n = 0; rc == 0 && n < CHANGES_AT_ONCE; n++) {
-        struct search_change *c = take_change(w);
-        if (c == NULL) {
+    for (unsigned n = 0; rc == 0 && n < SEARCH_CHANGES_AT_ONCE; n++) {
+        struct list *link = search_thread_take_change(&w->thread);
+        if (link == NULL) {
             break;
         }
+        struct search_change *c = list_entry(link, struct search_change, link);
         rc = apply(w, c, &err);
         change_free(c);
     }
@@ -201,8 +186,9 @@ static void apply_changes(struct search_worker *w)
     }
 }
 
-static void purge(struct search_worker *w)
+static void purge(void *worker)
 {
+    struct search_worker *w = worker;
     struct error err = {0};
     int rc = search_index_purge_step(w->index, &err);
     if (rc != 0) {
@@ -216,8 +202,10 @@ static void on_answered(struct env_post *post)
     job->cb(job);
 }
 
-static void answer(struct search_worker *w, struct search_job *job)
+static void answer(void *worker, struct list *link)
 {
+    struct search_worker *w = worker;
+    struct search_job *job = list_entry(link, struct search_job, link);
     uint64_t begin_ns = env_now_ns(w->env);
     if (!atomic_load(&w->complete)) {
         job->status = WEIR_EUNAVAILABLE;
@@ -233,44 +221,18 @@ static void answer(struct search_worker *w, struct search_job *job)
     env_post(w->env, &job->post, on_answered);
 }
 
-static bool is_purging(const struct search_worker *w)
+static bool is_purging(const void *worker)
 {
+    const struct search_worker *w = worker;
     return w->index != NULL && search_index_is_purging(w->index);
 }
 
-/* Under the lock. */
-static bool has_ended(struct search_worker *w)
-{
-    return atomic_load(&w->leaving) || (w->is_stopping && w->n_changes == 0);
-}
-
-static void *work(void *data)
-{
-    struct search_worker *w = data;
-    index_open(w);
-    (void)pthread_mutex_lock(&w->lock);
-    while (!has_ended(w)) {
-        struct list *job = w->is_stopping ? NULL : list_pop(&w->jobs);
-        bool has_changes = w->n_changes > 0;
-        w->n_jobs -= job != NULL;
-        if (job == NULL && !has_changes && !is_purging(w)) {
-            (void)pthread_cond_wait(&w->work, &w->lock);
-            continue;
-        }
-        (void)pthread_mutex_unlock(&w->lock);
-        if (job != NULL) {
-            answer(w, list_entry(job, struct search_job, link));
-        } else if (has_changes) {
-            apply_changes(w);
-        } else {
-            purge(w);
-        }
-        (void)pthread_mutex_lock(&w->lock);
-    }
-    (void)pthread_mutex_unlock(&w->lock);
-    index_close(w);
-    return NULL;
-}
+static const struct search_thread_work work = {.open = index_open,
+                                               .answer = answer,
+                                               .apply_changes = apply_changes,
+                                               .is_purging = is_purging,
+                                               .purge = purge,
+                                               .close = index_close};
 
 /* --- The loop --- */
 
@@ -287,14 +249,11 @@ int search_worker_new(const struct search_file *file, struct search_worker_event
     w->opened.data = w;
     w->failed.data = w;
     w->closed.data = w;
-    list_init(&w->jobs);
-    list_init(&w->changes);
     (void)pthread_mutex_init(&w->lock, NULL);
-    (void)pthread_cond_init(&w->work, NULL);
-    int rc = pthread_create(&w->thread, NULL, work, w);
+    int rc = search_thread_start(&w->thread, &work, w, err);
     if (rc != 0) {
         free(w);
-        return error_set(err, -rc, "search: no thread could be started");
+        return rc;
     }
     *ret_worker = w;
     return 0;
@@ -307,42 +266,24 @@ bool search_worker_ready(struct search_worker *w)
 
 unsigned search_worker_changes(struct search_worker *w)
 {
-    (void)pthread_mutex_lock(&w->lock);
-    unsigned n = w->n_changes;
-    (void)pthread_mutex_unlock(&w->lock);
-    return n;
+    return search_thread_changes(&w->thread);
 }
 
 uint64_t search_worker_given(const struct search_worker *w)
 {
-    return w->n_given;
+    return w->thread.n_given;
 }
 
 void search_worker_change(struct search_worker *w, struct search_change *change)
 {
-    w->n_given++;
-    (void)pthread_mutex_lock(&w->lock);
-    list_push_back(&w->changes, &change->link);
-    w->n_changes++;
-    (void)pthread_cond_signal(&w->work);
-    (void)pthread_mutex_unlock(&w->lock);
+    search_thread_give(&w->thread, &change->link);
 }
 
 int search_worker_ask(struct search_worker *w, struct search_job *job)
 {
-    int rc = atomic_load(&w->complete) ? 0 : WEIR_EUNAVAILABLE;
     job->post.data = job;
-    (void)pthread_mutex_lock(&w->lock);
-    if (rc == 0 && w->n_jobs >= SEARCH_JOBS_MAX) {
-        rc = WEIR_EBUSY;
-    }
-    if (rc == 0) {
-        list_push_back(&w->jobs, &job->link);
-        w->n_jobs++;
-        (void)pthread_cond_signal(&w->work);
-    }
-    (void)pthread_mutex_unlock(&w->lock);
-    return rc;
+    return atomic_load(&w->complete) ? search_thread_ask(&w->thread, &job->link)
+                                     : WEIR_EUNAVAILABLE;
 }
 
 static void on_closed(struct env_post *post)
@@ -351,7 +292,6 @@ static void on_closed(struct env_post *post)
     void (*cb)(void *data) = w->on_closed;
     void *data = w->closed_data;
     directory_bookmarks_clear(&w->bookmarks);
-    (void)pthread_cond_destroy(&w->work);
     (void)pthread_mutex_destroy(&w->lock);
     free(w);
     cb(data);
@@ -359,16 +299,12 @@ static void on_closed(struct env_post *post)
 
 void search_worker_free(struct search_worker *w, void (*cb)(void *data), void *data)
 {
-    (void)pthread_mutex_lock(&w->lock);
-    w->is_stopping = true;
-    atomic_store(&w->leaving, !atomic_load(&w->complete));
-    (void)pthread_cond_signal(&w->work);
-    (void)pthread_mutex_unlock(&w->lock);
-    (void)pthread_join(w->thread, NULL);
-    for (struct list *it = list_pop(&w->changes); it != NULL; it = list_pop(&w->changes)) {
+    struct search_thread *t = &w->thread;
+    search_thread_stop(t, atomic_load(&w->complete));
+    for (struct list *it = list_pop(&t->changes); it != NULL; it = list_pop(&t->changes)) {
         change_free(list_entry(it, struct search_change, link));
     }
-    for (struct list *it = list_pop(&w->jobs); it != NULL; it = list_pop(&w->jobs)) {
+    for (struct list *it = list_pop(&t->jobs); it != NULL; it = list_pop(&t->jobs)) {
         struct search_job *job = list_entry(it, struct search_job, link);
         job->status = WEIR_ECLOSED;
         env_post(w->env, &job->post, on_answered);

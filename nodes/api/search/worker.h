@@ -1,5 +1,4 @@
-/* The thread that owns the search index (nodes/api/search/index.h). Neither a long search nor a long
- * change delays the loop. Searches come before changes, and those before a purge.
+/* Runs the search index (nodes/api/search/index.h) on its thread (nodes/services/search/thread.h).
  *
  * A failure deletes the index. The worker then refuses searches and ignores changes until the next
  * SEARCH_RESET. Loop thread. */
@@ -8,8 +7,7 @@
 
 #include "base/env.h"
 #include "nodes/api/search/index.h"
-
-#define SEARCH_JOBS_MAX 64 /* waiting searches */
+#include "nodes/services/search/thread.h"
 
 enum search_change_kind {
     SEARCH_RESET,           /* deletes the index, and starts an empty one */
@@ -49,6 +47,7 @@ struct search_change {
             int64_t now_ms, interval_ms;
         } purge;
     };
+    char texts[]; /* that `broadcast` borrows */
 };
 
 struct search_job {

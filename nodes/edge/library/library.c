@@ -6,13 +6,16 @@
 #include "base/system/memory.h"
 #include "nodes/edge/edge.h"
 #include "nodes/site/audience/right.h"
+#include "views/text.h"
 
-#define STEPS_AT_ONCE 32 /* within a request */
+#define STEPS_AT_ONCE 32       /* within a request */
+#define SEARCH_NS     60000000 /* of the processor, for the index of transcripts */
 
 struct library {
     const struct node *node;
     struct lru channels;
     struct view_listener lifecycle, accounts;
+    struct list searchers; /* the waiters for the index of transcripts */
     size_t n_waiters;
 };
 
@@ -29,7 +32,9 @@ struct waiter {
     struct list link;
     struct library *library;
     struct endpoint_call call;
-    bool was_protected; /* the channel */
+    bool was_protected;               /* the channel */
+    struct transcript_search *search; /* NULL: it waits for its channel's videos */
+    library_hits_cb serve_hits;
 };
 
 /* --- Requests that wait --- */
@@ -42,6 +47,9 @@ static enum video_depth depth_of(const struct endpoint_call *call)
 
 static void waiter_free(struct waiter *w)
 {
+    if (w->search != NULL) {
+        transcripts_cancel(w->search);
+    }
     w->library->n_waiters--;
     list_remove(&w->link);
     free(w);
@@ -53,21 +61,23 @@ static void on_abort(void *waiter, struct http_exchange *ex)
     waiter_free(waiter);
 }
 
-static int add_waiter(struct cached_channel *c, const struct endpoint_call *call)
+static int add_waiter(struct library *library, struct list *waiters,
+                      const struct endpoint_call *call, struct waiter **ret_waiter)
 {
-    if (c->library->n_waiters == LIBRARY_WAITERS_MAX) {
+    if (library->n_waiters == LIBRARY_WAITERS_MAX) {
         return WEIR_EUNAVAILABLE;
     }
     struct waiter *w = malloc(sizeof(*w));
     if (w == NULL) {
         return WEIR_ENOMEM;
     }
-    *w = (struct waiter){.library = c->library,
+    *w = (struct waiter){.library = library,
                          .call = *call,
-                         .was_protected = watch_is_protected(c->index.views, call->name)};
-    c->library->n_waiters++;
-    list_push_back(&c->waiters, &w->link);
+                         .was_protected = watch_is_protected(library->node->views, call->name)};
+    library->n_waiters++;
+    list_push_back(waiters, &w->link);
     http_on_abort(call->ex, on_abort, w);
+    *ret_waiter = w;
     return 0;
 }
 
@@ -93,16 +103,33 @@ static struct waiter *ready_waiter(struct cached_channel *c)
     return NULL;
 }
 
-/* The answer of a channel that has become protected meanwhile must not reach a cache. */
-static void serve_waiter(const struct cached_channel *c, struct waiter *w)
+static void fail_waiters(struct list *waiters)
 {
-    const bool was_protected = w->was_protected;
-    const struct endpoint_call call = take_waiter(&w->link);
-    if (!was_protected && watch_is_protected(c->index.views, call.name)) {
-        edge_fail(call.ex, WEIR_EUNAVAILABLE, "videos");
-        return;
+    LIST_FOREACH_SAFE(it, next, waiters)
+    {
+        edge_fail(take_waiter(it).ex, WEIR_EUNAVAILABLE, "videos");
     }
-    call.endpoint->serve(&call);
+}
+
+/* False: the request was refused. The answer of a channel that has become protected meanwhile must
+ * not reach a cache. */
+static bool release_waiter(struct waiter *w, struct endpoint_call *ret_call)
+{
+    const bool has_become_protected =
+        !w->was_protected && watch_is_protected(w->library->node->views, w->call.name);
+    *ret_call = take_waiter(&w->link);
+    if (has_become_protected) {
+        edge_fail(ret_call->ex, WEIR_EUNAVAILABLE, "videos");
+    }
+    return !has_become_protected;
+}
+
+static void serve_waiter(struct waiter *w)
+{
+    struct endpoint_call call;
+    if (release_waiter(w, &call)) {
+        call.endpoint->serve(&call);
+    }
 }
 
 /* --- Channels --- */
@@ -111,10 +138,7 @@ static void release_channel(struct lru *lru, void *element)
 {
     struct cached_channel *c = element;
     (void)lru;
-    LIST_FOREACH_SAFE(it, next, &c->waiters)
-    {
-        edge_fail(take_waiter(it).ex, WEIR_EUNAVAILABLE, "videos");
-    }
+    fail_waiters(&c->waiters);
     work_close(&c->work);
     video_index_clear(&c->index);
     free(c);
@@ -149,7 +173,7 @@ static void on_slice(struct work *work)
     update_size(c);
     struct waiter *w = ready_waiter(c);
     if (w != NULL) {
-        serve_waiter(c, w);
+        serve_waiter(w);
     }
     if (has_waiters(c) || !video_index_is_current(&c->index, FOR_SEARCH)) {
         work_start(work, 0, on_slice);
@@ -205,12 +229,54 @@ const struct video_index *library_index(struct library *library, const struct en
         return &c->index;
     }
     if (rc == 0) {
-        rc = add_waiter(c, call);
+        rc = add_waiter(library, &c->waiters, call, &(struct waiter *){NULL});
     }
     if (rc != 0) {
         edge_fail(call->ex, rc, "videos");
     }
     return NULL;
+}
+
+/* --- Chapters and captions --- */
+
+static void on_hits(void *waiter, struct transcript_hits *hits, uint64_t took_ns)
+{
+    struct waiter *w = waiter;
+    const library_hits_cb serve = w->serve_hits;
+    struct endpoint_call call;
+    w->search = NULL;
+    http_charge(w->call.ex, took_ns);
+    if (release_waiter(w, &call)) {
+        serve(&call, hits);
+    }
+    free(hits->at);
+}
+
+static int begin_search(struct library *library, const struct endpoint_call *call,
+                        library_hits_cb serve)
+{
+    struct transcript_query query = {.time_ns = SEARCH_NS, .n_channels = 1};
+    struct waiter *w = NULL;
+    int rc = add_waiter(library, &library->searchers, call, &w);
+    if (rc != 0) {
+        return rc;
+    }
+    text_copy(query.text, sizeof(query.text), http_query(call->ex, "q"));
+    text_copy(query.channels[0], sizeof(query.channels[0]), call->name);
+    w->serve_hits = serve;
+    rc = transcripts_search(library->node->transcripts, &query, on_hits, w, &w->search);
+    if (rc != 0) {
+        (void)take_waiter(&w->link);
+    }
+    return rc;
+}
+
+void library_search(struct library *library, const struct endpoint_call *call,
+                    library_hits_cb serve)
+{
+    if (library->node->transcripts == NULL || begin_search(library, call, serve) != 0) {
+        serve(call, &(struct transcript_hits){.is_incomplete = true});
+    }
 }
 
 /* --- Records --- */
@@ -252,6 +318,7 @@ int library_new(const struct node *node, struct library **ret_library)
         return WEIR_ENOMEM;
     }
     library->node = node;
+    list_init(&library->searchers);
     lru_init(&library->channels, &channels_kind, LRU_UNLIMITED, memory_fit(LIBRARY_BYTES_MAX));
     library->lifecycle = (struct view_listener){.data = library, .event = on_lifecycle};
     library->accounts = (struct view_listener){.data = library, .event = on_account};
@@ -268,6 +335,7 @@ void library_free(struct library *library)
     }
     views_unlisten(&library->lifecycle);
     views_unlisten(&library->accounts);
+    fail_waiters(&library->searchers);
     lru_clear(&library->channels);
     free(library);
 }

@@ -6,6 +6,7 @@
 
 #include "nodes/edge/library/index.h"
 #include "nodes/runtime/endpoint.h"
+#include "nodes/services/transcripts/transcripts.h"
 
 #define LIBRARY_BYTES_MAX   (64U << 20)
 #define LIBRARY_WAITERS_MAX 4096
@@ -18,5 +19,11 @@ void library_free(struct library *library); /* may be NULL */
 /* The current index of the channel NAME, with descriptions if the request has `q`. It is valid
  * until the handler returns. NULL: the request was answered, or its handler runs again later. */
 const struct video_index *library_index(struct library *library, const struct endpoint_call *call);
+
+/* Searches the chapters and captions of the channel NAME for `q`. Then it calls `serve`, unless the
+ * request has ended. That borrows the hits, of which there are none if the index can't be asked. */
+typedef void (*library_hits_cb)(const struct endpoint_call *call, struct transcript_hits *hits);
+void library_search(struct library *library, const struct endpoint_call *call,
+                    library_hits_cb serve);
 
 #endif

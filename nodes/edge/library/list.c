@@ -4,6 +4,8 @@
 #include <string.h>
 
 #include "net/json/grow.h"
+#include "nodes/edge/library/found.h"
+#include "nodes/edge/library/library.h"
 #include "nodes/edge/library/ranking.h"
 #include "nodes/edge/library/visitor.h"
 #include "nodes/edge/listings/json.h"
@@ -28,6 +30,7 @@ const struct field library_list_fields[] = {
     SHARED_FIELD,
     OPTIONAL("order", STRING, ONE_IN(orders)),
     OPTIONAL("q", STRING, .max = WORDS_QUERY_MAX),
+    PASSAGES_FIELD,
     OPTIONAL("state", STRING, ONE_IN(states)),
     OPTIONAL("kind", STRING, ONE_IN(kinds)),
     OPTIONAL("collection", STRING),
@@ -40,6 +43,8 @@ struct selection {
     enum list_state state;
     enum list_kind kind;
     struct words_terms terms;
+    struct found_videos *found;    /* NULL: chapters and captions don't count */
+    struct library_video *running; /* owned; only they can select it */
     struct ranking ranking;
 };
 
@@ -82,13 +87,22 @@ static bool has_state(const struct library_video *v, enum list_state state)
     }
 }
 
+/* Of a locked video, only the title counts. */
+static bool has_terms(struct selection *s, const struct library_video *v, bool is_open)
+{
+    if (v != s->running && words_match(&s->terms, v->title, is_open ? v->description : "")) {
+        return true;
+    }
+    return is_open && s->found != NULL && found_videos_have(s->found, v->id);
+}
+
 /* The right comes first. Otherwise `is_partial` would tell which words a hidden video has. */
 static bool is_selected(struct selection *s, const struct library_video *v)
 {
     const enum video_access access = visitor_access(&s->visitor, v);
     return access != VIDEO_HIDDEN && has_state(v, s->state) &&
            (s->kind == ANY_KIND || v->is_upload == (s->kind == IS_UPLOAD)) &&
-           words_match(&s->terms, v->title, access == VIDEO_OPEN ? v->description : "");
+           has_terms(s, v, access == VIDEO_OPEN);
 }
 
 static struct ranked rank_of(struct selection *s, const struct library_video *v)
@@ -107,15 +121,24 @@ static struct ranked rank_of(struct selection *s, const struct library_video *v)
     }
 }
 
-static void select_in_channel(struct selection *s)
+static int select_in_channel(struct selection *s)
 {
-    LIST_FOREACH(it, &s->visitor.index->all)
+    const struct video_index *index = s->visitor.index;
+    LIST_FOREACH(it, &index->all)
     {
         const struct library_video *v = list_entry(it, struct video_entry, in_all)->video;
         if (is_selected(s, v)) {
             ranking_add(&s->ranking, rank_of(s, v));
         }
     }
+    if (s->found == NULL) {
+        return 0;
+    }
+    const int rc = library_running_read(index->views, index->channel, &s->running);
+    if (rc == 0 && is_selected(s, s->running)) {
+        ranking_add(&s->ranking, rank_of(s, s->running));
+    }
+    return rc == WEIR_ENOTFOUND ? 0 : rc;
 }
 
 /* A page continues behind the last video of the one before, wherever that is now. If it is gone,
@@ -175,7 +198,7 @@ static int select_videos(struct selection *s, const struct endpoint_call *call)
         rc = collection_find(s->visitor.index->views, call->name, node_id_parse(collection),
                              select_in_collection, s);
     } else {
-        select_in_channel(s);
+        rc = select_in_channel(s);
     }
     free(folded);
     return rc;
@@ -202,7 +225,11 @@ static json_t *page_json(struct selection *s)
 {
     json_t *page = json_array();
     for (size_t i = 0; i < s->ranking.n; i++) {
-        json_t *video = visitor_video_json(&s->visitor, s->ranking.page[i].video);
+        const struct library_video *v = s->ranking.page[i].video;
+        json_t *video = visitor_video_json(&s->visitor, v);
+        if (s->found != NULL && list_reader_sees(&s->visitor.reader, v->id)) {
+            video = found_videos_add_passages(s->found, v->id, video);
+        }
         if (json_array_append_new(page, video) != 0) {
             json_decref(page);
             return NULL;
@@ -225,24 +252,59 @@ static json_t *answer_json(struct selection *s)
     if (!json_is_null(last_live)) {
         answer = json_with_field(answer, "last_live_ms", last_live);
     }
+    if (s->found != NULL && s->found->is_incomplete) {
+        answer = json_with_field(answer, "incomplete", json_true());
+    }
     return list_reader_mark(&s->visitor.reader, answer);
+}
+
+/* `found` may be NULL. */
+static void serve_list(const struct endpoint_call *call, struct found_videos *found)
+{
+    struct selection s = {.found = found};
+    if (!visitor_open(call, &s.visitor)) {
+        return;
+    }
+    const size_t most = found != NULL ? TRANSCRIPTS_PAGE_MAX : RANKING_PAGE_MAX;
+    if (!ranking_init(&s.ranking, endpoint_limit(call, most), http_query(call->ex, "after"))) {
+        edge_error(call->ex, 400, "after: `next` of the page before was expected\n");
+        return;
+    }
+    const int rc = select_videos(&s, call);
+    if (rc != 0) {
+        edge_fail(call->ex, rc, "videos");
+    } else {
+        edge_answer_json(call->ex, answer_json(&s));
+    }
+    free(s.running);
+}
+
+static void serve_with_hits(const struct endpoint_call *call, struct transcript_hits *hits)
+{
+    const struct edge *e = call->role;
+    struct found_videos found;
+    const int rc = found_videos_open(&found, e->node, call, hits);
+    if (rc != 0) {
+        edge_fail(call->ex, rc, "videos");
+    } else {
+        serve_list(call, &found);
+    }
+    found_videos_close(&found);
 }
 
 void library_list_serve(const struct endpoint_call *call)
 {
-    struct selection s;
-    if (!visitor_open(call, &s.visitor)) {
+    const struct edge *e = call->role;
+    const char *query = http_query(call->ex, "q");
+    if (!edge_check_query(call)) {
         return;
     }
-    const size_t limit = endpoint_limit(call, RANKING_PAGE_MAX);
-    if (!ranking_init(&s.ranking, limit, http_query(call->ex, "after"))) {
-        edge_error(call->ex, 400, "after: `next` of the page before was expected\n");
+    if (query == NULL || query[0] == '\0' || endpoint_number(call, "passages", 0) == 0) {
+        serve_list(call, NULL);
         return;
     }
-    int rc = select_videos(&s, call);
-    if (rc != 0) {
-        edge_fail(call->ex, rc, "videos");
-        return;
+    http_keep_private(call->ex);                   /* a cache could show words after their cut */
+    if (library_index(e->library, call) != NULL) { /* else the hits would wait, and age */
+        library_search(e->library, call, serve_with_hits);
     }
-    edge_answer_json(call->ex, answer_json(&s));
 }

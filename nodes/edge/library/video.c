@@ -160,3 +160,18 @@ int library_video_read(struct views *views, const char *channel, uint64_t id,
     recording_close(&r);
     return rc;
 }
+
+int library_running_read(struct views *views, const char *channel, struct library_video **ret_video)
+{
+    const struct lifecycle_channel *live = lifecycle_live(views, channel);
+    struct recording r;
+    if (live == NULL || live->broadcast.origin == ORIGIN_RERUN) {
+        return WEIR_ENOTFOUND;
+    }
+    int rc = recording_open_listed(views, channel, live->broadcast.id, &r);
+    if (rc == 0) {
+        rc = read_open(views, &r, FOR_LISTS, ret_video);
+    }
+    recording_close(&r);
+    return rc;
+}

@@ -26,6 +26,9 @@ struct library_video {
 /* Release it with free(). WEIR_ENOTFOUND: it is no recording, or is in the trash. Loop thread. */
 int library_video_read(struct views *views, const char *channel, uint64_t id,
                        enum video_depth depth, struct library_video **ret_video);
+/* The same for the running broadcast, FOR_LISTS. WEIR_ENOTFOUND: none runs that will stay. */
+int library_running_read(struct views *views, const char *channel,
+                         struct library_video **ret_video);
 uint64_t library_guest_hash(const char *user);
 
 #endif

@@ -12,7 +12,7 @@
 #include "views/changes/history.h"
 
 /* Raise it when findable.c makes other entries of the same views. */
-#define BOOKMARK_VERSION   1
+#define BOOKMARK_VERSION   2
 #define BOOKMARK_HOMES_MAX 8
 #define BOOKMARK_BYTES_MAX (128u << 10)
 

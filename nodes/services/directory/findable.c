@@ -6,7 +6,9 @@
 #include <string.h>
 
 #include "base/crc32c.h"
+#include "base/text/utf8.h"
 #include "net/json/text.h"
+#include "nodes/services/transcripts/rows.h"
 #include "nodes/services/video/recording_json.h"
 #include "nodes/services/video/thumbnail.h"
 #include "nodes/site/audience/origins.h"
@@ -127,9 +129,37 @@ bool findable_video_reach(struct views *views, const char *channel, uint64_t bro
     return true;
 }
 
-/* The entry borrows `path`. */
+static int add_chapter(void *texts, int64_t position_ms, const char *title, const char *category)
+{
+    char *chapters = ((struct findable_texts *)texts)->chapters;
+    const size_t len = strlen(chapters);
+    (void)position_ms;
+    (void)category;
+    if (len + strlen(title) + 1 > FINDABLE_CHAPTERS_MAX) {
+        return 1;
+    }
+    (void)stpcpy(stpcpy(chapters + len, title), "\n");
+    return 0;
+}
+
+int findable_texts_read(struct recording *r, struct findable_texts *ret_texts)
+{
+    Weir__RecordingDetails *details = NULL;
+    int rc = recording_details_get(r, &details);
+    if (rc != 0) {
+        return rc;
+    }
+    const char *description = details->description;
+    const size_t len = utf8_whole(description, strnlen(description, FINDABLE_DESCRIPTION_MAX));
+    memcpy(ret_texts->description, description, len);
+    ret_texts->description[len] = ret_texts->chapters[0] = '\0';
+    rc = transcript_chapters(r, add_chapter, ret_texts);
+    return rc < 0 ? rc : 0;
+}
+
+/* The entry borrows `path` and `texts`. */
 static int add_details(struct views *views, Weir__DirectoryEntry *entry,
-                       char path[THUMBNAIL_PATH_SIZE])
+                       char path[THUMBNAIL_PATH_SIZE], struct findable_texts *texts)
 {
     struct recording r;
     Weir__RecordingDetails *details = NULL;
@@ -141,6 +171,9 @@ static int add_details(struct views *views, Weir__DirectoryEntry *entry,
         entry->date_ms = details->date_ms;
         entry->has_thumbnail = thumbnail_path(&r, details, path);
         entry->thumbnail_query = path + strcspn(path, "?");
+        entry->description = texts->description;
+        entry->chapters = texts->chapters;
+        rc = findable_texts_read(&r, texts);
     }
     recording_close(&r);
     return rc;
@@ -152,6 +185,7 @@ static int put_broadcast(const struct findable *f, const char *channel, uint64_t
 {
     Weir__DirectoryEntry entry = past_entry(channel, id);
     struct lifecycle_info info;
+    struct findable_texts texts;
     char thumbnail[THUMBNAIL_PATH_SIZE];
     if (b == NULL || !lifecycle_is_recording(b) || b->trash.offset != 0 ||
         !findable_video_reach(f->views, channel, id, &entry.reach)) {
@@ -166,7 +200,7 @@ static int put_broadcast(const struct findable *f, const char *channel, uint64_t
     entry.duration_ms = b->duration_us / 1000;
     entry.title = info.title;
     entry.category = info.category;
-    rc = add_details(f->views, &entry, thumbnail);
+    rc = add_details(f->views, &entry, thumbnail, &texts);
     return rc == 0 ? f->cb(f->data, &entry) : rc;
 }
 

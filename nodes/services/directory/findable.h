@@ -13,6 +13,7 @@
 #include "proto/directory.pb-c.h"
 #include "views/accounts/audience.h"
 #include "views/changes/changed_videos.h"
+#include "views/recording/recording.h"
 
 #define FINDABLE_JOBS_MAX 65536
 
@@ -25,6 +26,15 @@ enum findable_reach findable_reach_of(enum audience_level channel, enum audience
  * broadcast. It may be deleted. */
 bool findable_video_reach(struct views *views, const char *channel, uint64_t broadcast,
                           uint32_t *ret_reach);
+
+/* What the search reads of a recording, beside its title and category. */
+#define FINDABLE_DESCRIPTION_MAX 2000 /* bytes */
+#define FINDABLE_CHAPTERS_MAX    8000
+struct findable_texts {
+    char description[FINDABLE_DESCRIPTION_MAX + 1]; /* its beginning */
+    char chapters[FINDABLE_CHAPTERS_MAX + 1];       /* the last titles that fit, each on a line */
+};
+int findable_texts_read(struct recording *r, struct findable_texts *ret_texts);
 
 typedef int (*findable_cb)(void *data, const Weir__DirectoryEntry *entry);
 struct findable {

@@ -104,7 +104,7 @@ export const KINDS = [
   ofViews('LOCK', /^views\/LOCK$/),
   ofViews('LOG', /^views\/LOG(\.old\.\d+)?$/),
   ofViews('cluster id', /^views\/cluster-\w+$/),
-  ofViews('search index', /^views\/search\.db(-wal)?$/),
+  ofViews('search index', /^views\/(search|transcripts)\.db(-wal)?$/),
 
   file('store/', /^store\/$/, { holds: VIDEO }),
   { name: 'folder of a broadcast', path: /^store\/\w+\/\w+\/$/, holds: VIDEO },

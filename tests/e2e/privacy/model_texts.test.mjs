@@ -2,6 +2,7 @@
 // channel. Each text is a unique marker. After each step, every kind of reader looks for all
 // markers in all GET routes, pages, searches, calendars, mails and webhooks, and a small model says
 // who may find which. The site is then restored to an earlier time, and searched again.
+// A search must not even count a hidden text, and must lead to each readable chapter and cue.
 // WEIR_SEEDS=7,8 chooses other sequences, and WEIR_ROUNDS makes them longer.
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';

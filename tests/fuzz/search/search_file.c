@@ -41,7 +41,7 @@ static const char *const columns[][2] = {
 
 static char folder[] = "/tmp/weir-fuzz-XXXXXX";
 static struct env_loop *loop;
-static struct search_file file = {.folder = folder};
+static struct search_file file = {.kind = &search_index_kind, .folder = folder};
 static struct bytes golden;
 static json_t *right_answers[COUNT(queries)];
 

@@ -21,6 +21,7 @@
 #include "base/text/strbuf.h"
 #include "net/transfer/thread.h"
 #include "nodes/api/search/feed.h"
+#include "nodes/services/transcripts/feed.h"
 #include "streams.h"
 #include "views/store.h"
 #include "wrap.h"
@@ -138,6 +139,13 @@ WRAP(uv_loop_t *, env_uv_loop, (struct env * env))
 
 WRAP(int, search_feed_new,
      (const struct node *node, struct search_feed **ret_feed, struct error *err))
+{
+    (void)node, (void)ret_feed;
+    return error_set(err, WEIR_EUNAVAILABLE, "it is not simulated");
+}
+
+WRAP(int, transcript_feed_new,
+     (const struct node *node, struct transcript_feed **ret_feed, struct error *err))
 {
     (void)node, (void)ret_feed;
     return error_set(err, WEIR_EUNAVAILABLE, "it is not simulated");

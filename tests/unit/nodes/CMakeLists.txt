@@ -108,3 +108,5 @@ target_include_directories(test_relay_cores PRIVATE ${CMAKE_BINARY_DIR}/include/
 weir_test(json_duration SOURCES runtime/test_json_duration.c DEPS nodes/shared net base PKGS jansson)
 weir_test(first_names SOURCES runtime/test_first_names.c DEPS nodes/shared views base)
 weir_test(json_build SOURCES runtime/test_json_build.c DEPS nodes/shared net base PKGS jansson)
+weir_test(transcript_index SOURCES services/transcripts/test_transcript_index.c
+  DEPS nodes/shared views clients/log proto log base PKGS libuv sqlite3)

@@ -14,7 +14,7 @@
 #include "base/logging.h"
 #include "base/process.h"
 #include "finding.h"
-#include "nodes/api/search/worker.h"
+#include "nodes/services/search/thread.h"
 #include "world/world.h"
 #include "wrap.h"
 
@@ -94,10 +94,10 @@ WRAP(void, process_free, (struct process * child))
     __real_process_free(child);
 }
 
-WRAP(int, search_worker_ask, (struct search_worker * worker, struct search_job *job))
+WRAP(int, search_thread_ask, (struct search_thread * thread, struct list *job))
 {
     threads_have_work = true;
-    return __real_search_worker_ask(worker, job);
+    return __real_search_thread_ask(thread, job);
 }
 
 void host_run_command(char **argv)

@@ -122,24 +122,43 @@ export class TextChannel extends Channel {
       this.model.items
         .filter((one) => one.id && one.kind === (kind ?? one.kind))
         .map(({ id }) => id);
-    const scene = { name: this.name, group: this.group, origin: node.inner, ids };
+    const mayBeInVideo = (marker) => /^title|of an upload$/.test(this.meanings.get(marker));
+    const scene = { name: this.name, group: this.group, origin: node.inner, ids, mayBeInVideo };
     const hidden = [...this.meanings.keys()].filter((marker) => !allowed.has(marker));
     const found = await reader.find(node, this.site.routes, scene, hidden);
     return [...found].filter(([marker]) => this.meanings.has(marker));
   }
 
-  /** An index may lag for a moment. But nothing may ever show a text to a new reader. */
-  async check(reader, node, { allowed, owed, lost }) {
+  /** Returns the markers to which no single result with a passage leads. */
+  async lacksPassages(reader, node, markers) {
+    const results = await reader.searchPassages(node, this.name, markers);
+    const leadsToIt = ({ marker, status, text }) => {
+      const { total, broadcasts } = status === 200 ? JSON.parse(text) : {};
+      return total === 1 && broadcasts[0].passages?.[0].text === marker;
+    };
+    return results.filter((result) => !leadsToIt(result)).map(({ marker }) => marker);
+  }
+
+  /** An index may lag for a moment, but no search may show that for chapters and captions. */
+  mayLag(marker, url) {
+    return !url.includes('passages=1') || !/chapter|caption/.test(this.meanings.get(marker));
+  }
+
+  /** Nothing may ever show a text to a new reader. */
+  async check(reader, node, { allowed, owed, searchable, lost }) {
     const endMs = Date.now() + SETTLING_MS;
     for (;;) {
       const found = await this.find(reader, node, allowed);
       const leaked = found.filter(([marker]) => !allowed.has(marker));
       const lacking = owed.filter((marker) => !found.some(([one]) => one === marker));
-      const isFinal = this.faults.size > 0 || leaked.some(([marker]) => !lost.has(marker));
-      if (leaked.length + lacking.length === 0) return;
+      const unfound = await this.lacksPassages(reader, node, searchable);
+      const isLasting = ([marker, url]) => !lost.has(marker) || !this.mayLag(marker, url);
+      const isFinal = this.faults.size > 0 || leaked.some(isLasting);
+      if (leaked.length + lacking.length + unfound.length === 0) return;
       if (isFinal || Date.now() > endMs) {
         for (const [marker, url] of leaked) this.note(reader.name, 'reads', marker, `at ${url}`);
         for (const marker of lacking) this.note(reader.name, 'lacks', marker, 'everywhere');
+        for (const marker of unfound) this.note(reader.name, 'lacks', marker, 'in the search');
         return;
       }
       await sleep(500);
@@ -178,7 +197,8 @@ export class TextChannel extends Channel {
       const lacksProof = !reader.token && !reader.ticket && name !== 'visitor';
       if (lacksProof) continue;
       const allowed = TEAM.includes(name) ? lost : readable;
-      await this.check(reader, this.node, { allowed, owed: this.model.owedTo(name), lost });
+      const [owed, searchable] = [this.model.owedTo(name), this.model.searchableBy(name)];
+      await this.check(reader, this.node, { allowed, owed, searchable, lost });
     }
     this.checkMessages();
   }
@@ -194,7 +214,12 @@ export class TextChannel extends Channel {
       return { ticket, readable: [...model.readableBy(name), ...activity] };
     };
     const owed = model.owedTo(OWNER).filter((marker) => marker !== model.about.texts.goal);
-    this.earlier = { owed, readers: new Map(this.readers.map((one) => [one, stateOf(one)])) };
+    const searchable = model.searchableBy(OWNER);
+    this.earlier = {
+      owed,
+      searchable,
+      readers: new Map(this.readers.map((one) => [one, stateOf(one)])),
+    };
   }
 
   /** Nobody reads more than at that time, and nobody reads what was removed since. */
@@ -204,10 +229,17 @@ export class TextChannel extends Channel {
     this.comparisons++;
     for (const [reader, { ticket, readable }] of this.earlier.readers) {
       const allowed = markersOf(readable.filter(remains));
-      const owed = reader.name === OWNER ? this.earlier.owed.filter((one) => allowed.has(one)) : [];
+      const ofOwner = (markers) =>
+        markers.filter((one) => reader.name === OWNER && allowed.has(one));
+      const [owed, searchable] = [ofOwner(this.earlier.owed), ofOwner(this.earlier.searchable)];
       if (this.model.passes(reader.name)) allowed.add(about.texts.goal); // the ledger has no undo
       reader.ticket = ticket;
-      await this.check(reader, node, { allowed, owed, lost: this.ever.get(reader.name) });
+      await this.check(reader, node, {
+        allowed,
+        owed,
+        searchable,
+        lost: this.ever.get(reader.name),
+      });
     }
   }
 }

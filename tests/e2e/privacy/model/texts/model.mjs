@@ -173,10 +173,19 @@ export class TextModel {
     return this.items.flatMap((item) => {
       const access = this.removed.has(item) ? undefined : this.accessTo(reader, item);
       const hidden = item === this.live ? this.hiddenTitle : undefined;
-      const all = [...Object.values(item.texts), ...item.traces, hidden];
+      const clipped = item.video?.texts.caption; // a clip has only the video's first cue
+      const all = [...Object.values(item.texts), ...item.traces, hidden, clipped];
       const markers = { all, title: [item.texts.title] }[access] ?? [];
       return markers.filter(Boolean).map((marker) => ({ item, marker }));
     });
+  }
+
+  /** The chapters and cues that the channel's search has to find. Tickets add nothing to lists. */
+  searchableBy(reader) {
+    if (BEARERS.includes(reader)) return [];
+    return this.all('video')
+      .filter((video) => !video.isCombined && this.mayWatch(reader, video))
+      .flatMap(({ texts }) => [texts.chapter, texts.caption, texts.last_caption].filter(Boolean));
   }
 
   /** The markers that some route has to show. Tickets open less than they might. */

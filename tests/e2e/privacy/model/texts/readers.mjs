@@ -12,8 +12,12 @@ const RATIONED = /^\/api\/me\/(export|payments)/;
 /** Calendars and mails break long lines. */
 export const markersIn = (text) => text.replace(/\r\n |=\r\n/g, '').match(/zq[a-p]{10}/g) ?? [];
 
-const hasResults = (text) =>
-  Object.values(JSON.parse(text)).some((list) => list?.at?.(0)?.constructor === Object);
+/** A count or a cursor tells as much as a result. */
+function hasResults(text) {
+  const answer = JSON.parse(text);
+  const hasItems = Object.values(answer).some((list) => list?.at?.(0)?.constructor === Object);
+  return hasItems || answer.total > 0 || Boolean(answer.next);
+}
 
 async function inParallel(items, work) {
   const left = items.values();
@@ -64,11 +68,24 @@ export class Reader {
     await inParallel(routes.urls(scene, this.rights, isUser), read);
     await inParallel([...this.feeds], read);
     await inParallel(hidden, async (marker) => {
-      for (const url of routes.searches(scene, this.rights, isUser, marker.slice(0, -3))) {
+      const [words, alsoPassages] = [marker.slice(0, -3), scene.mayBeInVideo(marker)];
+      for (const url of routes.searches(scene, this.rights, isUser, words, alsoPassages)) {
         const { status, text } = await this.get(node, url);
         if (status === 200 && hasResults(text)) found.set(marker, url);
+        for (const shown of markersIn(text)) found.set(shown, url);
       }
     });
     return found;
+  }
+
+  /** Searches the channel for each marker. Returns the markers with their responses. */
+  async searchPassages(node, channel, markers) {
+    const path = `/api/channels/${channel}/broadcasts?passages=1${this.token ? '&personal=1' : ''}`;
+    const results = [];
+    await inParallel(markers, async (marker) => {
+      const url = `${path}&q=${marker.slice(0, -3)}`;
+      results.push({ marker, ...(await this.get(node, url)) });
+    });
+    return results;
   }
 }

@@ -38,7 +38,7 @@ function valuesOf(parameter, path, scene) {
     clip: () => ids('clip'),
     collection: () => ids('collection'),
     url: () => pagesOf(scene).map((page) => origin + page),
-    language: () => (path.includes('{language}') ? ['en'] : ['']),
+    language: () => (/\{language\}|\/transcript$/.test(path) ? ['en'] : ['']),
     quality: () => ['source'],
     history: () => ['50'],
     order: () => (path.endsWith('/broadcasts') ? ['title'] : undefined),
@@ -105,10 +105,16 @@ export class Routes {
     return [...pagesOf(scene), ...routes.flatMap((route) => urlsOf(route, scene, isUser))];
   }
 
-  searches(scene, rights, isUser, words) {
+  /** With `alsoPassages`, each search is repeated with that parameter. */
+  searches(scene, rights, isUser, words, alsoPassages) {
+    const variants = (route) => {
+      const urls = withPersonal(route, plainUrls(route, scene), isUser);
+      if (!alsoPassages || !takes(route, 'passages')) return urls;
+      return [...urls, ...urls.map((url) => withQuery(url, 'passages', '1'))];
+    };
     return this.having(rights)
       .filter((route) => takes(route, 'q'))
-      .flatMap((route) => withPersonal(route, plainUrls(route, scene), isUser))
+      .flatMap(variants)
       .map((url) => withQuery(url, 'q', words));
   }
 }

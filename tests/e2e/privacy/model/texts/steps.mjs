@@ -121,13 +121,20 @@ export class TextSteps extends Sequence {
   async writeDetails(video) {
     const { channel } = this;
     const texts = this.markers('an upload', 'title', 'description', 'chapter', 'caption');
+    if (!video.isCut) Object.assign(texts, this.markers('an upload', 'last_caption'));
     const { title, description, chapter, caption } = texts;
     const path = `/broadcasts/${video.id}`;
-    const cue = `WEBVTT\n\n00:00.000 --> 00:01.000\n${caption}\n`;
+    const cues = [`00:00.000 --> 00:01.000\n${caption}`];
+    if (!video.isCut) cues.push(`00:05.600 --> 00:05.900\n${texts.last_caption}`);
     await channel.must('PUT', `${path}/details`, { title, description });
-    await channel.must('PUT', `${path}/chapters`, { chapters: [`0:00 ${chapter}`] });
-    await channel.must('PUT', `${path}/captions/en`, Buffer.from(cue));
+    await channel.must('PUT', `${path}/chapters`, { chapters: [`0:00 ${chapter}`, '0:02 Rest'] });
+    await channel.must(
+      'PUT',
+      `${path}/captions/en`,
+      Buffer.from(`WEBVTT\n\n${cues.join('\n\n')}\n`),
+    );
     video.replaced = [...(video.replaced ?? []), video.texts.description];
+    video.lastCaptions = [...(video.lastCaptions ?? []), texts.last_caption];
     video.texts = texts;
   }
 
@@ -171,6 +178,16 @@ export class TextSteps extends Sequence {
     for (const marker of descriptions) this.model.removed.add(marker);
     item.texts = { ...item.texts, description: undefined };
     await this.done('emptied', item.id);
+  }
+
+  /** The cut takes the last cue, which is in no clip. */
+  async cutEnd() {
+    const video = this.pickOf('video', (one) => one.isUpload && !one.isCut);
+    if (!video) return;
+    await this.channel.must('POST', '/cut', { broadcast: video.id, from_ms: 5500, to_ms: 6000 });
+    for (const marker of video.lastCaptions) this.model.removed.add(marker);
+    Object.assign(video, { isCut: true, texts: { ...video.texts, last_caption: undefined } });
+    await this.done('cut', video.id);
   }
 
   async clip() {
@@ -359,7 +376,7 @@ export class TextSteps extends Sequence {
   }
 
   runAfterBackup() {
-    return this.shuffled(`cleanAndPublish emptyDescription deleteCollection deleteOther describe
-      liveAudience channelAudience changeGroup`);
+    return this.shuffled(`cleanAndPublish emptyDescription cutEnd deleteCollection deleteOther
+      describe liveAudience channelAudience changeGroup`);
   }
 }

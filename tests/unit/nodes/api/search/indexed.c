@@ -55,7 +55,7 @@ int setup(void **state)
     (void)state;
     (void)snprintf(folder, sizeof(folder), "/tmp/weir-search-XXXXXX");
     assert_non_null(mkdtemp(folder));
-    file = (struct search_file){.folder = folder};
+    file = (struct search_file){.kind = &search_index_kind, .folder = folder};
     assert_int_equal(uv_loop_init(&loop), 0);
     assert_int_equal(env_uv_new(&loop, &file.env, NULL), 0);
     assert_int_equal(search_index_create(&file, NULL, &search, NULL), 0);

@@ -16,7 +16,7 @@
 #include "base/env_uv.h"
 #include "base/system/files.h"
 #include "failing.h"
-#include "nodes/api/search/file.h"
+#include "nodes/api/search/index.h"
 #include "nodes/runtime/role.h"
 #include "nodes/services/directory/priv.h"
 #include "proto/accounts.pb-c.h"

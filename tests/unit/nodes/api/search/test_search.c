@@ -15,7 +15,7 @@
 
 #include "failing.h"
 #include "nodes/api/list.h"
-#include "nodes/api/search/file.h"
+#include "nodes/api/search/index.h"
 #include "nodes/runtime/role.h"
 #include "nodes/services/directory/priv.h"
 #include "proto/accounts.pb-c.h"

@@ -39,8 +39,12 @@ static void put_rows(void)
                     "pt-BR", 0);
     put_in_language(&(struct entry){"paper_boats", "Café Straße 東京", "Crafts", NULL, NULL, false},
                     "fi", 1);
-    const struct search_broadcast hidden = {
-        .channel = "tides", .id = 2, .reach = FINDABLE_BY_MEMBERS, .title = "Lantern lesson"};
+    const struct search_broadcast hidden = {.channel = "tides",
+                                            .id = 2,
+                                            .reach = FINDABLE_BY_MEMBERS,
+                                            .title = "Lantern lesson",
+                                            .description = "Knots",
+                                            .chapters = "Start\nBowline\n"};
     assert_int_equal(search_index_broadcast(search, &hidden, NULL), 0);
     put_broadcast("tides", 1, "The lantern harbour");
     assert_int_equal(search_index_clip(search, &clip, NULL), 0);
@@ -194,6 +198,8 @@ static void file_of_earlier_version__is_refused(void **state)
     search_index_close(search);
     search = NULL;
     copy_file("tests/golden/search/index-v1.db", own_path());
+    assert_int_equal(search_index_open(&file, NULL, &search, NULL), WEIR_EVERSION);
+    copy_file("tests/golden/search/index-v3.db", own_path());
     assert_int_equal(search_index_open(&file, NULL, &search, NULL), WEIR_EVERSION);
     copy_file("tests/golden/search/index-v2.db", own_path());
     assert_int_equal(search_index_open(&file, NULL, &search, NULL), WEIR_EVERSION);

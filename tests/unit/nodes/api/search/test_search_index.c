@@ -432,6 +432,38 @@ static void language__has_its_names_by_partition_and_name(void **state)
     has_names((struct search_language_page){"p", "", 0}, "[]");
 }
 
+/* -1: nothing is found. */
+static int details_in(const char *text)
+{
+    struct search_query *query = query_of(text);
+    json_t *found = NULL;
+    query->reads_details = true;
+    assert_int_equal(search_index_query(search, query, &found, NULL), 0);
+    const bool is_found = json_array_size(json_object_get(found, "broadcasts")) > 0;
+    assert_true(json_is_null(json_object_get(found, "meant")));
+    json_decref(found);
+    return is_found ? (int)query->notes[SEARCH_BROADCASTS][0].details : -1;
+}
+
+static void details__count_only_if_asked_for_and_suggest_nothing(void **state)
+{
+    const struct search_broadcast meeting = {.channel = "club",
+                                             .id = 1,
+                                             .title = "Council on parks",
+                                             .description = "With the allotments",
+                                             .chapters = "Cycle lane\nParks\n"};
+    (void)state;
+    assert_int_equal(search_index_broadcast(search, &meeting, NULL), 0);
+    complete();
+    ask("cycle");
+    assert_string_equal(all("broadcasts", "title"), "");
+    assert_int_equal(details_in("club council"), SEARCH_DETAILS_UNUSED);
+    assert_int_equal(details_in("parks"), SEARCH_DETAILS_ADD);
+    assert_int_equal(details_in("cycle lane"), SEARCH_DETAILS_NEEDED);
+    assert_int_equal(details_in("council allot"), SEARCH_DETAILS_NEEDED);
+    assert_int_equal(details_in("alotments"), -1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -459,6 +491,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(language__has_its_names_by_partition_and_name, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(query_without_memory__leaves_the_index_usable, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(details__count_only_if_asked_for_and_suggest_nothing, setup,
                                         teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

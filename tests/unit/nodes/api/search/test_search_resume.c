@@ -4,7 +4,7 @@
 
 #include "base/metrics.h"
 #include "failing.h"
-#include "nodes/api/search/file.h"
+#include "nodes/api/search/index.h"
 #include "nodes/services/directory/priv.h"
 #include "proto/accounts.pb-c.h"
 #include "proto/checksummed.h"
@@ -93,7 +93,7 @@ static void resume(void)
 /* What the file has, before any check of a response. The node is stopped. */
 static int64_t n_rows(const char *sql)
 {
-    const struct search_file file = {.env = node.env, .folder = f.dir};
+    const struct search_file file = {.kind = &search_index_kind, .env = node.env, .folder = f.dir};
     sqlite3 *db = NULL;
     int64_t n = 0;
     assert_int_equal(search_file_open(&file, &db, NULL), 0);
@@ -296,9 +296,9 @@ static void new_index__gets_all_videos_after_a_failure(void **state)
     assert_true(n_videos() == 1 && n_clips() == 1);
 }
 
-static void bookmark_of_version_1__has_the_documented_fields(void **state)
+static void bookmark_of_version_2__has_the_documented_fields(void **state)
 {
-    static uint8_t golden[] = {0,    0,    0,    0,    0x08, 0x01, 0x10, 0x02, 0x18, 0x04,
+    static uint8_t golden[] = {0,    0,    0,    0,    0x08, 0x02, 0x10, 0x02, 0x18, 0x04,
                                0x22, 0x03, 0x09, 0x07, 0x05, 0x2a, 0x01, 0x03, 0x32, 0x08,
                                0x2a, 0,    0,    0,    0,    0,    0,    0};
     const ProtobufCBinaryData packed = {sizeof(golden), golden};
@@ -310,7 +310,7 @@ static void bookmark_of_version_1__has_the_documented_fields(void **state)
     assert_true(b->n_marks == 3 && b->marks[0] == 9 && b->marks[1] == 7 && b->marks[2] == 5);
     assert_true(b->n_homes == 1 && b->homes[0] == 3 && b->histories[0] == 42);
     weir__directory_bookmark__free_unpacked(b, NULL);
-    golden[5] = BOOKMARK_VERSION + 1;
+    golden[5] = BOOKMARK_VERSION - 1;
     checksummed_end(&(struct bytes){.data = golden, .len = sizeof(golden)});
     assert_null(bookmark_unpack(packed));
 }
@@ -331,7 +331,7 @@ int main(void)
         TEST(bookmark__begins_with_the_finalization),
         TEST(damaged_bookmark__is_not_used),
         TEST(new_index__gets_all_videos_after_a_failure),
-        TEST(bookmark_of_version_1__has_the_documented_fields),
+        TEST(bookmark_of_version_2__has_the_documented_fields),
     };
     failing_init();
     return cmocka_run_group_tests(tests, NULL, NULL);

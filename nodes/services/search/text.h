@@ -3,8 +3,8 @@
  *
  * Scripts that put no blanks between words, and emoji, become one word per character. A phrase of
  * such words therefore finds any part of a text. One thread at a time. */
-#ifndef NODES_API_SEARCH_TEXT_H
-#define NODES_API_SEARCH_TEXT_H
+#ifndef NODES_SERVICES_SEARCH_TEXT_H
+#define NODES_SERVICES_SEARCH_TEXT_H
 
 #include <sqlite3.h>
 
@@ -33,6 +33,13 @@ struct search_terms {
 };
 /* `query` has at most SEARCH_QUERY_MAX bytes. WEIR_ENOMEM. */
 int search_terms_read(struct search_text *text, const char *query, struct search_terms *ret_terms);
+
+/* The letters of the last one of these words. */
+unsigned search_last_word_letters(const char *words, size_t len);
+
+/* Where `needle` starts a word: at the start of `words`, else with its last word whole, else
+ * anywhere. NULL: nowhere. */
+const char *search_words_find(const char *words, const char *needle, size_t len);
 
 /* How well `words` match the terms; 0: a phrase is missing. */
 enum search_match {

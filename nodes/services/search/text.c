@@ -1,4 +1,4 @@
-#include "nodes/api/search/text.h"
+#include "nodes/services/search/text.h"
 
 #include <stdbool.h>
 #include <stdlib.h>
@@ -114,6 +114,10 @@ static void plain_put(struct bytes *out, const char *from, size_t len)
     const uint8_t *at = (const uint8_t *)from, *end = at + len;
     while (at < end) {
         uint32_t c = search_code_point(&at, end);
+        if (c >= BLANK && c < 0x80) { /* most of a transcript; it is in none of the tables */
+            bytes_put_u8(out, (uint8_t)c);
+            continue;
+        }
         if (c >= 0xff01 && c <= 0xff5e) {
             c -= 0xfee0; /* letters as wide as Chinese characters */
         } else if (c >= 0x30a1 && c <= 0x30f6) {
@@ -277,14 +281,21 @@ int search_terms_read(struct search_text *text, const char *query, struct search
     return rc;
 }
 
+unsigned search_last_word_letters(const char *words, size_t len)
+{
+    unsigned n = 0;
+    for (; len > 0 && words[len - 1] != BLANK; len--) {
+        n += ((uint8_t)words[len - 1] & 0xc0) != 0x80;
+    }
+    return n;
+}
+
 static bool ends_word(char c)
 {
     return c == BLANK || c == '\0';
 }
 
-/* Where `needle` starts a word: at the start of `words`, else with its last word whole, else
- * anywhere. NULL: nowhere. */
-static const char *find_words(const char *words, const char *needle, size_t len)
+const char *search_words_find(const char *words, const char *needle, size_t len)
 {
     const char *found = NULL;
     for (const char *at = words; at != NULL; at = strchr(at, BLANK)) {
@@ -301,7 +312,7 @@ static const char *find_words(const char *words, const char *needle, size_t len)
 
 enum search_match search_terms_match(const struct search_terms *t, const char *words)
 {
-    const char *at = t->n == 0 ? NULL : find_words(words, t->words, t->len);
+    const char *at = t->n == 0 ? NULL : search_words_find(words, t->words, t->len);
     if (at != NULL) {
         bool whole = ends_word(at[t->len]), start = at == words;
         return start && at[t->len] == '\0' ? SEARCH_EQUAL
@@ -309,7 +320,7 @@ enum search_match search_terms_match(const struct search_terms *t, const char *w
                                            : (whole ? SEARCH_INSIDE_WORD : SEARCH_INSIDE);
     }
     for (unsigned i = 0; i < t->n; i++) {
-        if (find_words(words, t->words + t->phrases[i].from, t->phrases[i].len) == NULL) {
+        if (search_words_find(words, t->words + t->phrases[i].from, t->phrases[i].len) == NULL) {
             return SEARCH_NO_MATCH;
         }
     }

@@ -1,24 +1,28 @@
-/* The SQLite database of the search index, as a file or in memory. Its pages are SQLite's:
+/* The SQLite database of an index, as a file or in memory. Its pages are SQLite's:
  *
  *   offset  bytes
  *        0   4092  the page; the free space between its header and its cells is zero
  *     4092      4  le32 CRC-32C of the page's number as le32, from 0, and of those bytes
  *
- * `user_version` is SEARCH_FILE_VERSION once the file is complete, and 0 before. From then on,
+ * `user_version` is the version of its kind once the file is complete, and 0 before. From then on,
  * changes go through SQLite's write-ahead log, which has its own checksums. The file is a cache:
  * one that can't be used is deleted, and never converted. One thread at a time. */
-#ifndef NODES_API_SEARCH_FILE_H
-#define NODES_API_SEARCH_FILE_H
+#ifndef NODES_SERVICES_SEARCH_FILE_H
+#define NODES_SERVICES_SEARCH_FILE_H
 
 #include <sqlite3.h>
 
 #include "base/env.h"
 
-#define SEARCH_FILE_NAME    "search.db"
-#define SEARCH_FILE_VERSION 3 /* raise it when the tables or the words of a text change */
-#define SEARCH_PAGE_SIZE    4096
+#define SEARCH_PAGE_SIZE 4096
+
+struct search_file_kind {
+    const char *name;
+    int64_t version; /* raise it when the tables or the words of a text change */
+};
 
 struct search_file {
+    const struct search_file_kind *kind;
     struct env *env;
     const char *folder;       /* borrowed; NULL: in memory, with up to 1 GiB */
     uint64_t keep_free_bytes; /* of the disk */
@@ -35,6 +39,8 @@ int search_file_delete(const struct search_file *file, struct error *err);
 
 /* Lets it grow only by the space that the disk can spare now. Further changes get WEIR_ENOSPC. */
 int search_file_limit_growth(const struct search_file *file, sqlite3 *db, struct error *err);
+/* Begins a transaction with that limit, unless one runs. */
+int search_file_begin(const struct search_file *file, sqlite3 *db, struct error *err);
 
 /* The code of the connection's last error, with its text. */
 int search_db_error(sqlite3 *db, struct error *err);

@@ -1,4 +1,4 @@
-#include "nodes/api/search/file.h"
+#include "nodes/services/search/file.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -203,7 +203,7 @@ static const char when_complete[] = "PRAGMA synchronous = NORMAL;"
 static int path_of(const struct search_file *file, const char *suffix, char ret_path[PATH_MAX],
                    struct error *err)
 {
-    if (!str_format(ret_path, PATH_MAX, "%s/" SEARCH_FILE_NAME "%s", file->folder, suffix)) {
+    if (!str_format(ret_path, PATH_MAX, "%s/%s%s", file->folder, file->kind->name, suffix)) {
         return error_set(err, WEIR_EIO, "search index: the path of its folder is too long");
     }
     return 0;
@@ -269,14 +269,14 @@ int search_file_complete(const struct search_file *file, sqlite3 *db, struct err
         return 0;
     }
     int rc = search_db_run(db, when_complete, err);
-    return rc == 0 ? set_number(db, "user_version", SEARCH_FILE_VERSION, err) : rc;
+    return rc == 0 ? set_number(db, "user_version", file->kind->version, err) : rc;
 }
 
-static int check_version(sqlite3 *db, struct error *err)
+static int check_version(const struct search_file *file, sqlite3 *db, struct error *err)
 {
     int64_t version = 0;
     int rc = search_db_number(db, "PRAGMA user_version", &version, err);
-    if (rc != 0 || version == SEARCH_FILE_VERSION) {
+    if (rc != 0 || version == file->kind->version) {
         return rc;
     }
     if (version == 0) {
@@ -290,7 +290,7 @@ int search_file_open(const struct search_file *file, sqlite3 **ret_db, struct er
     sqlite3 *db = NULL;
     int rc = open_database(file, 0, &db, err);
     if (rc == 0) {
-        rc = check_version(db, err);
+        rc = check_version(file, db, err);
     }
     if (rc == 0) {
         rc = search_db_run(db, when_complete, err);
@@ -339,4 +339,13 @@ int search_file_limit_growth(const struct search_file *file, sqlite3 *db, struct
     uint64_t spare_bytes = free_bytes - MIN(free_bytes, file->keep_free_bytes);
     n_pages += (int64_t)(spare_bytes / SEARCH_PAGE_SIZE);
     return set_number(db, "max_page_count", MIN(MAX(n_pages, 1), FILE_PAGES_MAX), err);
+}
+
+int search_file_begin(const struct search_file *file, sqlite3 *db, struct error *err)
+{
+    if (sqlite3_get_autocommit(db) == 0) {
+        return 0;
+    }
+    int rc = search_db_run(db, "BEGIN", err);
+    return rc == 0 ? search_file_limit_growth(file, db, err) : rc;
 }

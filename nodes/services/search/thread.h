@@ -1,0 +1,56 @@
+/* The thread that owns an index, so that neither a long search nor a long change delays the loop.
+ * Searches come before changes, and those before a purge. The owner's searches and changes embed
+ * the links of the two queues. Loop thread, unless a function says otherwise. */
+#ifndef NODES_SERVICES_SEARCH_THREAD_H
+#define NODES_SERVICES_SEARCH_THREAD_H
+
+#include <pthread.h>
+#include <stdatomic.h>
+
+#include "base/error.h"
+#include "base/list.h"
+
+#define SEARCH_JOBS_MAX        64 /* waiting searches */
+#define SEARCH_CHANGES_AT_ONCE 64 /* in one commit; a search may wait for it */
+
+/* These run on the thread. */
+struct search_thread_work {
+    void (*open)(void *owner); /* first */
+    void (*answer)(void *owner, struct list *job);
+    void (*apply_changes)(void *owner); /* with search_thread_take_change */
+    bool (*is_purging)(const void *owner);
+    void (*purge)(void *owner); /* one step */
+    void (*close)(void *owner); /* last */
+};
+
+struct search_thread {
+    atomic_bool leaving; /* running calls of the index end */
+    uint64_t n_given;    /* all changes so far; the thread takes them in that order */
+    /* After search_thread_stop, the owner takes what is left in them. */
+    struct list jobs, changes;
+
+    /* Internals */
+    const struct search_thread_work *work;
+    void *owner;
+    pthread_t thread;
+    pthread_mutex_t lock; /* of the queues, and of the members below */
+    pthread_cond_t has_work;
+    bool is_stopping;
+    unsigned n_jobs, n_changes;
+};
+
+/* `t` is zeroed. */
+int search_thread_start(struct search_thread *t, const struct search_thread_work *work, void *owner,
+                        struct error *err);
+/* Waits for its end. With `finishes_changes`, it applies the waiting changes first. */
+void search_thread_stop(struct search_thread *t, bool finishes_changes);
+
+/* WEIR_EBUSY. */
+int search_thread_ask(struct search_thread *t, struct list *job);
+void search_thread_give(struct search_thread *t, struct list *change);
+/* Changes that wait. The owner limits them. */
+unsigned search_thread_changes(struct search_thread *t);
+/* On the thread. NULL: there is none, or a search waits. */
+struct list *search_thread_take_change(struct search_thread *t);
+
+#endif
