@@ -62,7 +62,9 @@ static void print_stored(const struct admin_call *a)
 static void print_track(const json_t *track)
 {
     json_int_t n = admin_number(track, "cues");
-    printf("%-11s  %lld cue%s\n", admin_text(track, "language"), n, n == 1 ? "" : "s");
+    const bool is_automatic = json_is_true(json_object_get(track, "automatic"));
+    printf("%-11s  %lld cue%s%s\n", admin_text(track, "language"), n, n == 1 ? "" : "s",
+           is_automatic ? ", automatic" : "");
 }
 
 static const struct cli_option set_options[] = {

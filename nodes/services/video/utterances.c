@@ -1,5 +1,6 @@
 #include "nodes/services/video/utterances.h"
 
+#include <assert.h>
 #include <sys/param.h>
 
 #include "media/input/speech/wire.h"
@@ -168,4 +169,17 @@ int utterances_next(struct utterances *u, struct utterance *ret_utterance)
         u->child.is_awaited = false;
     }
     return rc;
+}
+
+void utterances_shorten(struct utterances *u, struct utterance *piece, int64_t end_ms)
+{
+    assert(piece->wav == u->wav.data && end_ms > piece->start_ms);
+    if (end_ms >= piece->end_ms) {
+        return;
+    }
+    const uint32_t len = (uint32_t)(end_ms - piece->start_ms) * BYTES_PER_MS;
+    store_le32(u->wav.data + 4, WAV_HEADER_BYTES - 8 + len);
+    store_le32(u->wav.data + WAV_HEADER_BYTES - 4, len);
+    piece->end_ms = end_ms;
+    piece->wav_len = WAV_HEADER_BYTES + len;
 }

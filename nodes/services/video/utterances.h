@@ -54,5 +54,7 @@ int utterances_take(struct utterances *u, struct utterance *ret_utterance);
 /* The same on a fiber. It waits, so 0 means that the input so far has no further complete piece.
  * WEIR_ECLOSED: the fiber is cancelled. */
 int utterances_next(struct utterances *u, struct utterance *ret_utterance);
+/* Drops the audio of the newest piece after `end_ms`, which is later than its start. */
+void utterances_shorten(struct utterances *u, struct utterance *piece, int64_t end_ms);
 
 #endif

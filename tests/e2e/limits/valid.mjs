@@ -223,6 +223,7 @@ export const REFUSALS = [
   [/api\/whip/, 404], // so there is no session
   [/^DELETE .*ID\/chapters$/, 404], // the first request removes the only chapter
   [/ID\/original$/, 404], // needs a conversion with a loss
+  [/^POST .*transcriptions?$/, 409], // needs a speech server
   [/weir-join$/, 403], // needs an invitation
   [/weir-domain$/, 404], // needs a running `weir domain move`
   [/acme-challenge/, 404], // needs an order of a certificate

@@ -70,6 +70,7 @@ export interface Reads {
   '/api/channels/*/broadcasts/*/ladder': A.RecordingLadder;
   '/api/channels/*/broadcasts/*/timeline': A.Overview;
   '/api/channels/*/broadcasts/*/transcript': A.Transcript;
+  '/api/channels/*/broadcasts/*/transcription': A.Transcription;
   '/api/channels/*/calendar': A.CalendarAddress;
   '/api/channels/*/captions/automatic': A.AutomaticCaptions;
   '/api/channels/*/chat/overlay': A.AlertList;
@@ -99,6 +100,7 @@ export interface Reads {
   '/api/channels/*/storage': A.StorageUse;
   '/api/channels/*/storage/preview': A.ErasurePreview;
   '/api/channels/*/stream-settings': A.StreamSettings;
+  '/api/channels/*/transcriptions': A.Transcriptions;
   '/api/channels/*/trash': A.BroadcastTrash;
   '/api/channels/*/uploads': A.UploadList;
   '/api/channels/*/uploads/*': A.Upload;

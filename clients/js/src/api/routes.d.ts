@@ -137,6 +137,7 @@ export interface Routes {
   'POST /api/channels/*/broadcasts/*/captions/*/cues': [{ old_start_ms?: number;
     old_text?: string; start_ms?: number; end_ms?: number; text: string }, A.Cue];
   'POST /api/channels/*/broadcasts/*/export': [Empty, A.ExportJob];
+  'POST /api/channels/*/broadcasts/*/transcription': [Empty, A.Transcription];
   'POST /api/channels/*/broadcasts/*/views': [Empty, object];
   'POST /api/channels/*/bulk/delete': [{ broadcasts: Array<string>; only_trashed?: boolean;
     keep_reruns?: boolean }, A.BulkResult];
@@ -168,6 +169,7 @@ export interface Routes {
     A.Issued];
   'POST /api/channels/*/tip': [{ minor: number; key: string; currency?: string; text?: string;
     anonymous?: boolean; page?: string }, A.Redirect];
+  'POST /api/channels/*/transcriptions': [{ after?: string }, A.NewTranscriptions];
   'POST /api/channels/*/trash/*/restore': [Empty, object];
   'POST /api/channels/*/uploads': [Empty, A.Upload];
   'POST /api/channels/*/uploads/*/original': [{ audio_track: number }, A.Upload];
