@@ -24,7 +24,7 @@
 #include "nodes/maintenance/rules.h"
 #include "nodes/maintenance/settings.h"
 #include "nodes/maintenance/snapshots.h"
-#include "nodes/maintenance/transcripts/transcripts.h"
+#include "nodes/maintenance/transcription/transcriber.h"
 #include "nodes/maintenance/uploads/uploads.h"
 #include "nodes/program/directory.h"
 #include "nodes/program/local_backups.h"
@@ -323,7 +323,7 @@ static const struct service shared[] = {
     {"recordings", FRONT, recordings_start, .stop = recordings_stop},
     {"uploads", FRONT, uploads_start, .stop = uploads_stop},
     {"ladder", FRONT, ladder_service_start, .stop = ladder_service_stop},
-    {"transcripts", FRONT, transcripts_start, .stop = transcripts_stop},
+    {"transcriber", FRONT, transcriber_start, .stop = transcriber_stop},
     {"backups", CONFIG_ROLE_LOG, local_backups_start, .stop = local_backups_stop},
     {"problems", CONFIG_ROLE_ALL, problem_reports_start, .stop = problem_reports_stop},
 };

@@ -1,4 +1,4 @@
-#include "nodes/maintenance/transcripts/requests.h"
+#include "nodes/maintenance/transcription/requests.h"
 
 #include "media/package/rendition.h"
 #include "nodes/homes/homes.h"
@@ -14,18 +14,18 @@
 #define RETRY_US  1000000
 #define SCAN_PAGE 100
 
-static bool is_recent(const struct transcript_requests *r, int64_t ms)
+static bool is_recent(const struct caption_requests *r, int64_t ms)
 {
     return ms > env_wall_ms(r->node->env) - RECENT_MS;
 }
 
-static void add_candidate(struct transcript_requests *r, const char *channel, uint64_t broadcast)
+static void add_candidate(struct caption_requests *r, const char *channel, uint64_t broadcast)
 {
-    if (r->n_candidates == TRANSCRIPT_CANDIDATES_MAX) {
+    if (r->n_candidates == CAPTION_CANDIDATES_MAX) {
         r->needs_scan = true;
         return;
     }
-    struct transcript_candidate *c = &r->candidates[r->n_candidates++];
+    struct caption_candidate *c = &r->candidates[r->n_candidates++];
     text_copy(c->channel, sizeof(c->channel), channel);
     c->broadcast = broadcast;
 }
@@ -39,7 +39,7 @@ static int is_text_of_encoder(void *data, const struct lifecycle_rendition *rend
 }
 
 /* The fold decides. This only keeps most refused requests out of the log. */
-static bool lacks_request(struct views *views, const struct transcript_candidate *c,
+static bool lacks_request(struct views *views, const struct caption_candidate *c,
                           const char *language)
 {
     struct recording r;
@@ -51,7 +51,7 @@ static bool lacks_request(struct views *views, const struct transcript_candidate
     return lacks;
 }
 
-static int ask(const struct node *node, struct transcript_candidate c)
+static int ask(const struct node *node, struct caption_candidate c)
 {
     char language[CUE_LANGUAGE_MAX + 1];
     enum verdict verdict = VERDICT_OK;
@@ -69,10 +69,10 @@ static int ask(const struct node *node, struct transcript_candidate c)
     return await_submit(node->views, VIEW_LIFECYCLE, c.channel, &m.base, &verdict);
 }
 
-static int ask_for_candidates(struct transcript_requests *r)
+static int ask_for_candidates(struct caption_requests *r)
 {
     while (r->n_candidates > 0) {
-        const struct transcript_candidate c = r->candidates[--r->n_candidates];
+        const struct caption_candidate c = r->candidates[--r->n_candidates];
         const int rc = ask(r->node, c);
         if (rc != 0) {
             add_candidate(r, c.channel, c.broadcast);
@@ -90,7 +90,7 @@ static int add_if_recent(void *data, const char *channel, const struct lifecycle
     return 0;
 }
 
-static int scan(struct transcript_requests *r)
+static int scan(struct caption_requests *r)
 {
     struct lifecycle_place place = {0};
     for (int more = 1; more != 0;) {
@@ -108,7 +108,7 @@ static int scan(struct transcript_requests *r)
 
 static void run(void *data)
 {
-    struct transcript_requests *r = data;
+    struct caption_requests *r = data;
     const bool knows_enough = views_current(r->node->views) && homes_are_known(r->node->homes);
     int rc = knows_enough ? ask_for_candidates(r) : WEIR_EUNAVAILABLE;
     if (rc == 0 && r->needs_scan) {
@@ -123,7 +123,7 @@ static void run(void *data)
 
 /* --- Events --- */
 
-static void consider(struct transcript_requests *r, const struct view_event *event,
+static void consider(struct caption_requests *r, const struct view_event *event,
                      const char *channel, uint64_t broadcast)
 {
     if (broadcast != 0 && is_recent(r, event->append_ms)) {
@@ -159,16 +159,16 @@ static void on_accounts(void *data, const struct view_event *event)
 
 static void on_skipped(void *data, enum view_topic topic, uint32_t partition)
 {
-    struct transcript_requests *r = data;
+    struct caption_requests *r = data;
     (void)topic;
     (void)partition;
     r->needs_scan = true;
     routine_start(&r->routine, RETRY_US);
 }
 
-int transcript_requests_init(struct transcript_requests *r, const struct node *node)
+int caption_requests_init(struct caption_requests *r, const struct node *node)
 {
-    const int rc = routine_init(node->env, &r->routine, "transcript_requests", run, r);
+    const int rc = routine_init(node->env, &r->routine, "caption_requests", run, r);
     if (rc != 0) {
         return rc;
     }
@@ -184,7 +184,7 @@ int transcript_requests_init(struct transcript_requests *r, const struct node *n
     return 0;
 }
 
-void transcript_requests_close(struct transcript_requests *r, void (*cb)(void *data), void *data)
+void caption_requests_close(struct caption_requests *r, void (*cb)(void *data), void *data)
 {
     views_unlisten(&r->on_lifecycle);
     views_unlisten(&r->on_accounts);

@@ -1,12 +1,12 @@
 /* A run works through the ranges that are not heard yet. Each utterance becomes one record, which
  * also covers the silence before it. A cut makes the run choose its range again. */
-#include "nodes/maintenance/transcripts/run.h"
+#include "nodes/maintenance/transcription/run.h"
 
 #include <string.h>
 #include <sys/param.h>
 
 #include "base/text/utf8.h"
-#include "nodes/maintenance/transcripts/audio.h"
+#include "nodes/maintenance/transcription/audio.h"
 #include "nodes/services/speech/consent.h"
 #include "nodes/services/speech/speech.h"
 #include "views/text.h"
@@ -279,7 +279,7 @@ static int transcribe_next_range(struct transcribing *w)
     return rc;
 }
 
-int transcript_run(struct task *t)
+int transcriber_run(struct task *t)
 {
     struct transcribing w = {.task = t};
     int rc = 0;

@@ -1,6 +1,6 @@
 /* The utterances in one range of a recording, from its source's segments. On a task's fiber. */
-#ifndef NODES_MAINTENANCE_TRANSCRIPTS_AUDIO_H
-#define NODES_MAINTENANCE_TRANSCRIPTS_AUDIO_H
+#ifndef NODES_MAINTENANCE_TRANSCRIPTION_AUDIO_H
+#define NODES_MAINTENANCE_TRANSCRIPTION_AUDIO_H
 
 #include "nodes/runtime/task_queue.h"
 #include "nodes/services/video/utterances.h"

@@ -1,4 +1,4 @@
-#include "nodes/maintenance/transcripts/audio.h"
+#include "nodes/maintenance/transcription/audio.h"
 
 #include <sys/param.h>
 

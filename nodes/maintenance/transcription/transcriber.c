@@ -1,12 +1,12 @@
-#include "nodes/maintenance/transcripts/transcripts.h"
+#include "nodes/maintenance/transcription/transcriber.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/logging.h"
-#include "nodes/maintenance/transcripts/requests.h"
-#include "nodes/maintenance/transcripts/run.h"
+#include "nodes/maintenance/transcription/requests.h"
+#include "nodes/maintenance/transcription/run.h"
 #include "nodes/services/speech/consent.h"
 #include "views/captions/speech.h"
 
@@ -15,11 +15,11 @@
 /* The last utterances before a division arrive after it. */
 #define LATE_SPEECH_MS 30000
 
-struct transcripts {
+struct transcriber {
     const struct node *node;
     struct task_work work;
     struct task_queue *queue;
-    struct transcript_requests requests;
+    struct caption_requests requests;
     struct view_listener listener;
     uint64_t paused_until_ns;
     void (*stopped)(void *data);
@@ -37,14 +37,14 @@ static bool awaits_live_speech(const struct task *t)
 
 static bool must_wait(const struct task *t)
 {
-    const struct transcripts *s = t->owner;
+    const struct transcriber *s = t->owner;
     return env_now_ns(s->node->env) < s->paused_until_ns || awaits_live_speech(t);
 }
 
 static int run(struct task *t)
 {
-    struct transcripts *s = t->owner;
-    const int rc = transcript_run(t);
+    struct transcriber *s = t->owner;
+    const int rc = transcriber_run(t);
     if (rc != 0 && t->error[0] != '\0' && t->refusal == NULL) {
         s->paused_until_ns = env_now_ns(s->node->env) + PAUSE_NS;
         log_warn("transcription_interrupted", "channel=%s broadcast=%016" PRIx64 " error=" LOG_Q,
@@ -56,7 +56,7 @@ static int run(struct task *t)
 /* The queue itself learns only of the steps of tasks. */
 static void on_record(void *data, const struct view_event *event)
 {
-    const struct transcripts *s = data;
+    const struct transcriber *s = data;
     const Weir__LifecycleRecord *record = event->record;
     if (event->verdict != VERDICT_OK) {
         return;
@@ -71,16 +71,16 @@ static void on_record(void *data, const struct view_event *event)
     }
 }
 
-int transcripts_start(struct node *node, void **ret_state, struct error *err)
+int transcriber_start(struct node *node, void **ret_state, struct error *err)
 {
     if (node->speech == NULL) {
         *ret_state = NULL;
         return 0;
     }
-    struct transcripts *s = calloc(1, sizeof(*s));
-    if (s == NULL || transcript_requests_init(&s->requests, node) != 0) {
+    struct transcriber *s = calloc(1, sizeof(*s));
+    if (s == NULL || caption_requests_init(&s->requests, node) != 0) {
         free(s);
-        return error_set(err, WEIR_ENOMEM, "transcripts: out of memory");
+        return error_set(err, WEIR_ENOMEM, "transcriber: out of memory");
     }
     s->node = node;
     s->work = (struct task_work){.kind = TASK_TRANSCRIBE,
@@ -91,7 +91,7 @@ int transcripts_start(struct node *node, void **ret_state, struct error *err)
                                  .run = run};
     const int rc = task_queue_new(node, &s->work, s, &s->queue, err);
     if (rc != 0) {
-        transcript_requests_close(&s->requests, NULL, NULL);
+        caption_requests_close(&s->requests, NULL, NULL);
         free(s);
         return rc;
     }
@@ -103,7 +103,7 @@ int transcripts_start(struct node *node, void **ret_state, struct error *err)
 
 static void on_queue_freed(void *data)
 {
-    struct transcripts *s = data;
+    struct transcriber *s = data;
     void (*cb)(void *data) = s->stopped;
     void *cb_data = s->stopped_data;
     free(s);
@@ -112,13 +112,13 @@ static void on_queue_freed(void *data)
 
 static void on_requests_closed(void *data)
 {
-    struct transcripts *s = data;
+    struct transcriber *s = data;
     task_queue_free(s->queue, on_queue_freed, s);
 }
 
-void transcripts_stop(void *state, void (*cb)(void *data), void *data)
+void transcriber_stop(void *state, void (*cb)(void *data), void *data)
 {
-    struct transcripts *s = state;
+    struct transcriber *s = state;
     if (s == NULL) {
         cb(data);
         return;
@@ -126,5 +126,5 @@ void transcripts_stop(void *state, void (*cb)(void *data), void *data)
     s->stopped = cb;
     s->stopped_data = data;
     views_unlisten(&s->listener);
-    transcript_requests_close(&s->requests, on_requests_closed, s);
+    caption_requests_close(&s->requests, on_requests_closed, s);
 }
