@@ -75,21 +75,14 @@ static bool may_send(void *data)
     return is_unchanged(w) && objection(w->task) == NULL;
 }
 
-/* Another node may have acknowledged a cut or a narrower audience. */
+/* Another node may have acknowledged a cut, a narrower audience or a changed setting. */
 static int catch_up(struct task *t)
 {
-    const int rc = task_catch_up(t, VIEW_ACCOUNTS, t->channel);
-    return rc == 0 ? task_catch_up(t, VIEW_LIFECYCLE, t->channel) : rc;
-}
-
-/* The setting may have been turned on just before the request. */
-static int catch_up_with_settings(struct task *t)
-{
-    int rc = catch_up(t);
+    int rc = task_catch_up(t, VIEW_ACCOUNTS, t->channel);
     for (uint32_t i = 0; rc == 0 && i < views_partitions(t->node->views, VIEW_PRIVATE); i++) {
         rc = task_catch_up_partition(t, VIEW_PRIVATE, i);
     }
-    return rc;
+    return rc == 0 ? task_catch_up(t, VIEW_LIFECYCLE, t->channel) : rc;
 }
 
 /* --- Results --- */
@@ -256,7 +249,7 @@ static int transcribe_next_range(struct transcribing *w)
 {
     struct task *t = w->task;
     struct recording r;
-    int rc = catch_up_with_settings(t);
+    int rc = catch_up(t);
     if (rc != 0) {
         return rc;
     }

@@ -146,6 +146,30 @@ test('a narrower audience stops the work, and a request continues it', async () 
   assertOneCueEach(await eli.cuesOf(video), long.sentences);
 });
 
+test('only the audio around a range that has its captions is sent', async () => {
+  const lou = await channelWith('lou');
+  const counter = countRequests(2);
+  const video = await lou.upload(long);
+  await counter.isHeld();
+  await lou.must('PUT', '/settings', { auto_captions: 'off' });
+  counter.release();
+  assert.match((await lou.reaches(video, 'stopped')).message, /turned off/);
+  const third = long.sentences[2];
+  const from = Math.round(third.start * 1000) + 2000;
+  const added = { start_ms: from, end_ms: from + 1000, text: 'By hand' };
+  await lou.must('POST', `${lou.at(video)}/captions/en/cues`, added);
+  await lou.must('PUT', '/settings', { auto_captions: 'recordings' });
+  const earlier = server.requests.length;
+  await lou.must('POST', `${lou.at(video)}/transcription`);
+  await lou.reaches(video, 'done');
+  const [before, own, behind] = (await lou.cuesOf(video)).slice(2);
+  assert.deepEqual([before.text, own, behind.text], ['passage 3', added, 'passage 4']);
+  assert.ok(before.end_ms <= from && behind.start_ms >= added.end_ms);
+  const { seconds, wav } = server.requests[earlier];
+  assert.ok(seconds > 1.9 && seconds < 3, `${seconds} s`);
+  assert.deepEqual([wav.readUInt32LE(4) + 8, wav.readUInt32LE(40) + 44], [wav.length, wav.length]);
+});
+
 test('a wrong or hanging server is named, and loses nothing', async () => {
   const teo = await channelWith('teo');
   server.script = () => ({ status: 200, body: '<html>', type: 'text/html' });
