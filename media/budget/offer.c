@@ -20,17 +20,14 @@ static uint32_t smallest_other(const struct rendition *ladder, unsigned n, uint3
     return best < n ? 1U << best : 0;
 }
 
-bool offer_is_small(const struct rendition *r)
-{
-    return r->kind == RENDITION_ENCODED && r->lines <= OFFER_SHARED_LINES && r->fps <= 30;
-}
-
 static uint32_t shared_bit(const struct rendition *ladder, unsigned n)
 {
     unsigned best = n;
     for (unsigned i = 0; i < n; i++) {
         const struct rendition *r = &ladder[i];
-        if (offer_is_small(r) && (best == n || r->lines > ladder[best].lines)) {
+        const bool is_small =
+            r->kind == RENDITION_ENCODED && r->lines <= OFFER_SHARED_LINES && r->fps <= 30;
+        if (is_small && (best == n || r->lines > ladder[best].lines)) {
             best = i;
         }
     }

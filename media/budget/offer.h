@@ -6,7 +6,6 @@
 #ifndef MEDIA_BUDGET_OFFER_H
 #define MEDIA_BUDGET_OFFER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "media/package/rendition.h"
@@ -15,8 +14,6 @@
 #define OFFER_SMALL_AUDIENCE 200 /* from here on, it gets a third quality */
 #define OFFER_FULL_AUDIENCE  800 /* and from here on all */
 
-/* True for a quality that most slow connections carry. */
-bool offer_is_small(const struct rendition *r);
 /* A bit for each of the `n` renditions, at most 32, that is listed even while it is paused. That
  * includes all which are not encoded. */
 uint32_t offer_paused_bits(const struct rendition *ladder, unsigned n, uint64_t viewers);

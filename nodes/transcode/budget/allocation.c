@@ -4,9 +4,9 @@
 #include <sys/param.h>
 
 /* Weights of a stream's viewers. Only their ratios matter. */
-#define OTHER_WEIGHT 1.0
-#define MAIN_WEIGHT  8.0
-#define COPY_WEIGHT  32.0
+#define BETTER_WEIGHT   1.0
+#define SMALLEST_WEIGHT 8.0
+#define COPY_WEIGHT     32.0
 /* A recording can't get its copy later, so it counts as this many viewers. */
 #define RECORDING_VIEWERS 10
 /* Less than any viewer, whatever the costs are. */
@@ -30,29 +30,16 @@ uint32_t allocation_cost(const struct allocation_stream *s, unsigned id)
     return s->qualities[id].millicores + (s->granted == 0 ? s->decoding_millicores : 0);
 }
 
-static bool has_granted_main(const struct allocation_stream *s)
-{
-    for (unsigned id = 0; id < WIRE_RENDITIONS; id++) {
-        if (s->qualities[id].use == USE_MAIN && (s->granted >> id & 1) != 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* A request shows one viewer before the count does. The one who requests a smaller quality has no
- * other, and so counts in full. All do if the main one does not fit. */
+/* A request shows one viewer before the count does. */
 static double weight_of(const struct allocation_stream *s, unsigned id)
 {
     switch (s->qualities[id].use) {
     case USE_COPY:
         return COPY_WEIGHT * ((double)s->viewers + RECORDING_VIEWERS);
-    case USE_MAIN:
-        return MAIN_WEIGHT * ((double)s->viewers + 1);
-    case USE_SMALLER:
-        return ((has_granted_main(s) ? OTHER_WEIGHT : MAIN_WEIGHT) * s->viewers) + MAIN_WEIGHT;
+    case USE_SMALLEST:
+        return SMALLEST_WEIGHT * ((double)s->viewers + 1);
     case USE_BETTER:
-        return OTHER_WEIGHT * ((double)s->viewers + 1);
+        return BETTER_WEIGHT * ((double)s->viewers + 1);
     case USE_RECORDED:
     case USE_NONE:
         break;
@@ -60,46 +47,20 @@ static double weight_of(const struct allocation_stream *s, unsigned id)
     return UNWATCHED_WEIGHT;
 }
 
-static bool is_running(const struct allocation_stream *s, unsigned id)
-{
-    return (s->running >> id & 1) != 0;
-}
-
-/* True if it is claimed, is not granted yet, and fits. */
-static bool is_candidate(const struct round *r, const struct allocation_stream *s, unsigned id)
-{
-    if (s->qualities[id].use == USE_NONE || (s->granted >> id & 1) != 0) {
-        return false;
-    }
-    const uint64_t room = is_running(s, id) ? r->limit.millicores : r->new_millicores;
-    return r->used.qualities == 0 || (uint64_t)r->used.millicores + allocation_cost(s, id) <= room;
-}
-
-/* A smaller quality is cheap, so by its worth alone, one request would move its stream's other
- * viewers down to it. */
-static bool must_wait(const struct round *r, const struct allocation_stream *s, unsigned id)
-{
-    if (s->qualities[id].use != USE_SMALLER) {
-        return false;
-    }
-    for (unsigned other = 0; other < WIRE_RENDITIONS; other++) {
-        const enum allocation_use use = s->qualities[other].use;
-        const bool is_older = use == USE_BETTER && is_running(s, other) && !is_running(s, id);
-        if ((use == USE_MAIN || is_older) && is_candidate(r, s, other)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* 0: it can't be the next one. */
+/* 0: it is no candidate, or does not fit. */
 static double worth_of(const struct round *r, const struct allocation_stream *s, unsigned id)
 {
-    if (!is_candidate(r, s, id) || must_wait(r, s, id)) {
+    if (s->qualities[id].use == USE_NONE || (s->granted >> id & 1) != 0) {
         return 0;
     }
-    const double percent = is_running(s, id) ? ALLOCATION_RUNNING_PERCENT : 100;
-    return weight_of(s, id) * percent / (double)MAX(allocation_cost(s, id), 1);
+    const bool is_running = (s->running >> id & 1) != 0;
+    const uint64_t cost = allocation_cost(s, id);
+    const uint64_t room = is_running ? r->limit.millicores : r->new_millicores;
+    if (r->used.qualities > 0 && r->used.millicores + cost > room) {
+        return 0;
+    }
+    const double percent = is_running ? ALLOCATION_RUNNING_PERCENT : 100;
+    return weight_of(s, id) * percent / (double)MAX(cost, 1);
 }
 
 static struct choice best_of_stream(const struct round *r, struct allocation_stream *s)
@@ -161,7 +122,7 @@ static uint64_t limit_for_new(const struct round *r)
     for (const struct allocation_stream *s = r->streams; s < r->streams + r->n; s++) {
         bool is_decoded = false;
         for (unsigned id = 0; id < WIRE_RENDITIONS; id++) {
-            if (s->qualities[id].use != USE_NONE && is_running(s, id)) {
+            if (s->qualities[id].use != USE_NONE && (s->running >> id & 1) != 0) {
                 running += s->qualities[id].millicores;
                 is_decoded = true;
             }

@@ -2,8 +2,7 @@
  *
  * It takes one quality after the other, always the best one that still fits. A stream's first
  * quality also pays for decoding. Among qualities of a similar worth, the account that has the
- * fewest goes first. The very first one is taken whatever it costs. A quality that is smaller than
- * its stream's main one waits for that one, and until it runs also for all of them that run.
+ * fewest goes first. The very first one is taken whatever it costs.
  *
  * Two margins keep the result steady while costs and audiences vary. A quality that runs is worth
  * a little more, and a new one must leave some CPU time free unless it replaces another. */
@@ -21,8 +20,7 @@ enum allocation_use {
     USE_NONE,     /* it is paused, or does not exist */
     USE_RECORDED, /* it can't pause, and nobody watches the stream */
     USE_BETTER,   /* its viewers could take a smaller one */
-    USE_SMALLER,  /* its viewers' connections are too slow even for the main one */
-    USE_MAIN,     /* most slow connections have it, or would get it */
+    USE_SMALLEST, /* the smallest one that is claimed: all slow connections carry it */
     USE_COPY,     /* it replaces the source, also in the recording */
 };
 

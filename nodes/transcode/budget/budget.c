@@ -112,8 +112,9 @@ static unsigned collect_claims(struct budget *b, uint64_t now_ms)
         b->n_resuming += claim_is_resuming(&m->claim, now_ms);
         if (claim_is_known(&m->claim, now_ms)) {
             struct allocation_stream *s = &b->streams[n++];
-            claim_describe(&m->claim, m->running, &b->scale, now_ms, s);
+            claim_describe(&m->claim, &b->scale, now_ms, s);
             s->account = m->account;
+            s->running = m->running;
         }
     }
     return n;

@@ -2,7 +2,6 @@
 
 #include <sys/param.h>
 
-#include "media/budget/offer.h"
 #include "media/package/cmaf.h"
 
 /* Homes repeat a report every 4 s, and one may be lost. Players reload once a target duration. */
@@ -35,7 +34,6 @@ void claim_init(struct claim *c, const struct plan *plan, const struct claim_sta
     /* These had viewers at the previous worker. */
     const struct wire_watch continued = {.requested = start->on_demand & ~start->paused};
     (void)claim_see_watch(c, &continued, now_ms);
-    c->inherited = continued.requested & c->encoded;
 }
 
 /* --- Events --- */
@@ -78,7 +76,6 @@ bool claim_see_watch(struct claim *c, const struct wire_watch *watch, uint64_t n
     const uint32_t before = watched_bits(c, now_ms);
     extend(c, watch->requested | c->linked, now_ms);
     c->linked = watch->wanted;
-    c->inherited &= ~(watch->requested | watch->wanted);
     if ((watched_bits(c, now_ms) & ~before) == 0) {
         return false;
     }
@@ -100,7 +97,7 @@ void claim_see_viewers(struct claim *c, uint32_t viewers, uint64_t now_ms)
 {
     advance_windows(c, now_ms);
     c->viewers[0] = MAX(c->viewers[0], viewers);
-    c->has_audience = true;
+    c->unknown_until_ms = 0;
 }
 
 static uint32_t audience_of(struct claim *c, uint64_t now_ms)
@@ -170,7 +167,7 @@ bool claim_is_resuming(const struct claim *c, uint64_t now_ms)
 
 bool claim_is_known(const struct claim *c, uint64_t now_ms)
 {
-    return (c->has_audience && c->inherited == 0) || now_ms >= c->unknown_until_ms;
+    return now_ms >= c->unknown_until_ms;
 }
 
 /* The numbers of the cheapest and the most expensive quality; 0: there is none. */
@@ -200,26 +197,6 @@ static struct extremes extremes_of(const struct claim *c, uint32_t bits)
     return e;
 }
 
-/* Nothing shows how many viewers a quality has. But if a small one serves viewers, a request for a
- * still smaller one is no reason to assume that they all need that. Nor is a refusal of both. */
-static void update_established(struct claim *c, uint32_t watched, uint32_t serving)
-{
-    uint32_t small = 0;
-    for (unsigned id = 1; id < WIRE_RENDITIONS; id++) {
-        small |= (uint32_t)offer_is_small(&c->what[id]) << id;
-    }
-    if ((serving & small) != 0) {
-        c->established = extremes_of(c, serving & small).largest;
-    } else if ((watched >> c->established & 1) == 0) {
-        c->established = 0;
-    }
-}
-
-static unsigned main_of(const struct claim *c, uint32_t claimed)
-{
-    return c->established != 0 ? c->established : extremes_of(c, claimed).smallest;
-}
-
 static double factor_of(const struct claim *c, const struct claim_scale *of_node, uint64_t now_ms)
 {
     if (is_measured(c, now_ms)) {
@@ -228,8 +205,8 @@ static double factor_of(const struct claim *c, const struct claim_scale *of_node
     return of_node->n_samples > 0 ? of_node->factor : 1;
 }
 
-void claim_describe(struct claim *c, uint32_t running, const struct claim_scale *of_node,
-                    uint64_t now_ms, struct allocation_stream *ret_stream)
+void claim_describe(struct claim *c, const struct claim_scale *of_node, uint64_t now_ms,
+                    struct allocation_stream *ret_stream)
 {
     const double factor = factor_of(c, of_node, now_ms);
     const uint32_t watched = watched_bits(c, now_ms), fixed = c->encoded & ~c->on_demand;
@@ -237,24 +214,16 @@ void claim_describe(struct claim *c, uint32_t running, const struct claim_scale 
     const uint32_t viewers = audience_of(c, now_ms);
     /* A refused quality is unlisted, so one that never pauses can't wait for a request. */
     const uint32_t wanted = watched | (viewers > 0 ? fixed : 0);
-    update_established(c, watched, watched & running & ~c->inherited & ~(1U << copy));
-    const unsigned main_id = main_of(c, watched != 0 ? watched : wanted);
-    /* The previous worker may have been refused these. Later, `running` is this node's decision. */
-    const uint32_t doubtful = c->was_described ? 0 : c->inherited;
-    c->was_described = true;
-    *ret_stream = (struct allocation_stream){.viewers = viewers,
-                                             .decoding_millicores =
-                                                 (uint32_t)(c->decoding_millicores * factor),
-                                             .running = running & ~doubtful};
+    const unsigned smallest = extremes_of(c, watched != 0 ? watched : wanted).smallest;
+    *ret_stream = (struct allocation_stream){
+        .viewers = viewers, .decoding_millicores = (uint32_t)(c->decoding_millicores * factor)};
     for (unsigned id = 1; id < WIRE_RENDITIONS; id++) {
         struct allocation_quality *q = &ret_stream->qualities[id];
         q->millicores = (uint32_t)(rendition_cost(&c->what[id]) * factor);
         if (id == copy) {
             q->use = USE_COPY;
-        } else if (id == main_id) {
-            q->use = USE_MAIN;
-        } else if ((watched >> id & 1) != 0 && size_of(c, id) < size_of(c, main_id)) {
-            q->use = USE_SMALLER;
+        } else if (id == smallest) {
+            q->use = USE_SMALLEST;
         } else if ((wanted >> id & 1) != 0) {
             q->use = USE_BETTER;
         } else if ((fixed >> id & 1) != 0) {

@@ -26,11 +26,8 @@ struct claim_scale {
 struct claim {
     struct rendition what[WIRE_RENDITIONS];
     uint32_t encoded, on_demand;
-    uint32_t linked;      /* in instant mode */
-    uint32_t inherited;   /* claimed at the previous worker, and not requested since */
-    unsigned established; /* the last main quality that has served viewers; 0: none */
-    bool has_copy, has_audience;
-    bool was_described;
+    uint32_t linked; /* in instant mode */
+    bool has_copy;
     uint32_t decoding_millicores; /* estimated */
     uint32_t target_ms;
     uint64_t watched_until_ms[WIRE_RENDITIONS];
@@ -67,11 +64,10 @@ bool claim_was_starved(const struct claim *c, const struct wire_load *load);
 /* For how long a request counts. */
 uint32_t claim_linger_ms(const struct claim *c);
 bool claim_is_resuming(const struct claim *c, uint64_t now_ms);
-/* False for a new worker until homes have reported its audience, and which of its qualities have
- * viewers. Its START does not say which ones were refused. */
+/* False for a new worker whose audience no home has reported yet. */
 bool claim_is_known(const struct claim *c, uint64_t now_ms);
-/* Sets all but the account. A stream that has not been measured gets `of_node`. */
-void claim_describe(struct claim *c, uint32_t running, const struct claim_scale *of_node,
-                    uint64_t now_ms, struct allocation_stream *ret_stream);
+/* Sets the viewers, the uses and the costs. A stream that has not been measured gets `of_node`. */
+void claim_describe(struct claim *c, const struct claim_scale *of_node, uint64_t now_ms,
+                    struct allocation_stream *ret_stream);
 
 #endif

@@ -239,9 +239,7 @@ test('homes of the last release report requests, but no audience', async (t) => 
 
   watch(older, 'first', '72p', 1);
   await moves('first', '72p', older);
-  watch(older, 'first', '36p', 1);
   watch(older, 'second', '72p', 20);
-  await decides(newer, 'first', '36p', 'refused');
   await decides(newer, 'second', '72p', 'refused');
   assert.equal(decisionOn(newer, 'first', '72p'), undefined);
   await offers(

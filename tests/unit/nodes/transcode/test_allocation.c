@@ -40,7 +40,8 @@ static struct allocation_stream *add(struct site *site, const char *account, uin
     *s = (struct allocation_stream){
         .account = account, .viewers = viewers, .decoding_millicores = 300};
     for (unsigned id = 1; id <= n_qualities; id++) {
-        s->qualities[id] = (struct allocation_quality){id == 1 ? USE_MAIN : USE_BETTER, costs[id]};
+        s->qualities[id] =
+            (struct allocation_quality){id == 1 ? USE_SMALLEST : USE_BETTER, costs[id]};
     }
     return s;
 }
@@ -141,29 +142,6 @@ static void best_quality__runs_without_any_budget(void **state)
     add(&site, "bob", 9, 2);
     decide(&site);
     assert_true(site.streams[0].granted == 0 && site.streams[1].granted == 2);
-}
-
-static void smaller_quality__takes_the_place_of_a_main_one_that_does_not_fit(void **state)
-{
-    struct site site = {.limit = {1230, ANY_NUMBER}};
-    (void)state;
-    add(&site, "ann", 1000, 1);
-    add(&site, "ann", 1000, 1);
-    struct allocation_stream *s = add(&site, "bob", 100, 2);
-    const struct allocation_stream *small = add(&site, "cy", 30, 1);
-    s->qualities[1].use = USE_SMALLER;
-    s->qualities[2].use = USE_MAIN;
-    site.streams[0].running = site.streams[1].running = 2;
-    s->running = 6;
-    decide(&site);
-    assert_int_equal(s->granted, 6);
-    site.limit.millicores -= 70;
-    decide(&site);
-    assert_int_equal(s->granted, 4);
-    s->running = 6;
-    site.limit.millicores -= 1;
-    decide(&site);
-    assert_true(s->granted == 2 && small->granted == 0);
 }
 
 /* --- Properties --- */
@@ -298,7 +276,6 @@ int main(void)
         cmocka_unit_test(unwatched_copy__ranks_between_small_and_large_audiences),
         cmocka_unit_test(unwatched_quality_that_never_pauses__gets_only_what_is_left),
         cmocka_unit_test(best_quality__runs_without_any_budget),
-        cmocka_unit_test(smaller_quality__takes_the_place_of_a_main_one_that_does_not_fit),
         cmocka_unit_test(more_viewers__never_cost_a_stream_its_smallest_quality),
         cmocka_unit_test(large_audience__has_every_quality_that_a_small_one_has),
         cmocka_unit_test(accounts__take_turns_among_equal_streams),

@@ -14,22 +14,17 @@
 #define WORKERS 6
 #define LARGE   (1U << 1)
 #define SMALL   (1U << 2)
-#define TINY    (1U << 3)
 #define BOTH    (LARGE | SMALL)
-#define ALL     (BOTH | TINY)
-/* The estimates for decoding 1080p60, for 720p, for 360p and for 160p. */
+/* The estimates for decoding 1080p60, for 720p and for 360p. */
 #define DECODING_COST 311
 #define LARGE_COST    314
 #define SMALL_COST    119
-#define TINY_COST     67
 
 static const struct plan plan = {{"", "720p", "360p"}};
-static const struct plan long_plan = {{"", "720p", "360p", "160p"}};
 
 static struct node_model {
     struct virtual_env env;
     struct budget budget;
-    const struct plan *plan;
     uint32_t real_millicores; /* that the encoders can get */
     uint32_t cost_percent;    /* of the estimates */
     unsigned n, late_s;
@@ -50,7 +45,7 @@ static void on_grant(void *data, const struct wire_grant *grant)
 
 static void begin(uint32_t millicores, uint32_t qualities_max)
 {
-    t = (struct node_model){.plan = &plan, .real_millicores = millicores, .cost_percent = 100};
+    t = (struct node_model){.real_millicores = millicores, .cost_percent = 100};
     virtual_env_init(&t.env);
     assert_int_equal(budget_init(&t.budget, &t.env.base, millicores, qualities_max, WORKERS), 0);
 }
@@ -76,7 +71,7 @@ static struct worker *add_with(const struct claim_start *start, uint8_t traits)
                                           .traits = traits};
     struct worker *w = &t.workers[t.n];
     w->member = (struct budget_member){
-        .channel = names[t.n], .account = names[t.n], .plan = t.plan, .send = on_grant, .data = w};
+        .channel = names[t.n], .account = names[t.n], .plan = &plan, .send = on_grant, .data = w};
     t.n++;
     budget_join(&t.budget, &w->member, start);
     budget_see_source(&w->member, &source);
@@ -85,8 +80,7 @@ static struct worker *add_with(const struct claim_start *start, uint8_t traits)
 
 static struct worker *add(uint32_t viewers, uint32_t requested)
 {
-    const uint32_t all = t.plan == &long_plan ? ALL : BOTH;
-    struct worker *w = add_with(&(struct claim_start){.on_demand = all, .paused = all}, 0);
+    struct worker *w = add_with(&(struct claim_start){.on_demand = BOTH, .paused = BOTH}, 0);
     w->viewers = viewers;
     w->requested = requested;
     return w;
@@ -103,7 +97,6 @@ static uint32_t cost_of(const struct worker *w)
     uint32_t cost = moving != 0 ? DECODING_COST : 0;
     cost += (moving & LARGE) != 0 ? LARGE_COST : 0;
     cost += (moving & SMALL) != 0 ? SMALL_COST : 0;
-    cost += (moving & TINY) != 0 ? TINY_COST : 0;
     return cost * t.cost_percent / 100;
 }
 
@@ -348,155 +341,18 @@ static void stream_that_was_refused_for_a_hard_scene__gets_another_chance(void *
     assert_int_equal(moving_of(hard), SMALL);
 }
 
-/* One viewer of a large audience requests 160p. */
-static void assert_tiny_waits_for(uint32_t running)
+/* The viewers of the larger quality can take the smaller one, but not the other way round. */
+static void slowest_viewers_of_all_streams__come_before_a_running_larger_quality(void **state)
 {
-    t.plan = &long_plan;
-    struct worker *w = add(500, running);
+    (void)state;
+    begin(1100, UINT32_MAX);
+    struct worker *first = add(20, LARGE);
     run(10);
-    assert_int_equal(moving_of(w), running);
-    w->requested |= TINY;
-    run(600);
-    assert_true(moving_of(w) == running && w->changes == 1);
-    w->requested = TINY;
-    run(20);
-    assert_int_equal(moving_of(w), TINY);
-}
-
-static void request_for_a_smaller_quality__ends_no_other_one_for_cpu_time(void **state)
-{
-    (void)state;
-    begin(520, UINT32_MAX);
-    assert_tiny_waits_for(SMALL);
-}
-
-static void request_for_a_smaller_quality__ends_no_other_one_for_the_limit(void **state)
-{
-    (void)state;
-    begin(16000, 2);
-    assert_tiny_waits_for(BOTH);
-}
-
-static void smaller_quality_that_runs__leaves_the_main_one_its_rank(void **state)
-{
-    (void)state;
-    begin(16000, 2);
-    t.plan = &long_plan;
-    struct worker *w = add(500, SMALL);
-    const struct worker *few = add(10, SMALL);
-    run(10);
-    w->requested |= TINY;
-    run(600);
-    assert_true(moving_of(w) == (SMALL | TINY) && w->changes == 0 && few->changes == 1);
-    const struct worker *many = add(2000, SMALL);
-    run(600);
-    assert_true(moving_of(w) == SMALL && w->changes == 1 && moving_of(many) == SMALL);
-}
-
-static void successor_of_a_worker__keeps_the_small_quality_that_has_the_viewers(void **state)
-{
-    static const uint32_t watched[] = {SMALL, TINY};
-    for (unsigned i = 0; i < 2; i++) {
-        begin(16000, 1);
-        t.plan = &long_plan;
-        struct worker *w = add_with(&(struct claim_start){.on_demand = ALL, .paused = LARGE}, 0);
-        budget_see_viewers(&w->member, 500); /* for a viewer of the source */
-        run(2);
-        w->viewers = 500;
-        w->requested = watched[i];
-        run(60);
-        assert_true(moving_of(w) == watched[i] && w->changes == 1);
-        end(state);
-    }
-}
-
-static void main_quality__returns_before_a_smaller_one_that_was_refused(void **state)
-{
-    (void)state;
-    begin(16000, 1);
-    t.plan = &long_plan;
-    struct worker *w = add(500, SMALL);
-    run(10);
-    w->requested = SMALL | TINY;
-    run(4);
-    w->requested = SMALL;
-    struct worker *larger = add(5000, SMALL);
+    assert_int_equal(moving_of(first), LARGE);
+    first->requested = BOTH;
+    const struct worker *second = add(10, BOTH);
     run(60);
-    assert_int_equal(w->grant.held, SMALL | TINY);
-    larger->requested = 0;
-    for (unsigned s = 0; s < 120 && w->grant.held == (SMALL | TINY); s += 2) {
-        run(2);
-    }
-    assert_int_equal(w->grant.refused, TINY);
-}
-
-/* The viewers of the refused one have moved down by then. */
-static void smaller_quality_that_has_replaced_the_main_one__keeps_its_place(void **state)
-{
-    const struct claim_scale unmeasured = {0};
-    struct allocation_stream s;
-    struct claim c;
-    (void)state;
-    claim_init(&c, &long_plan, &(struct claim_start){.on_demand = ALL, .paused = ALL}, 0);
-    claim_see_watch(&c, &(struct wire_watch){.requested = SMALL | TINY}, 0);
-    claim_describe(&c, SMALL, &unmeasured, 0, &s);
-    assert_int_equal(s.qualities[__builtin_ctz(SMALL)].use, USE_MAIN);
-    claim_describe(&c, TINY, &unmeasured, 0, &s);
-    assert_int_equal(s.qualities[__builtin_ctz(TINY)].use, USE_MAIN);
-}
-
-static void successor_of_a_worker__ends_no_watched_quality_for_one_that_was_refused(void **state)
-{
-    (void)state;
-    begin(16000, 2);
-    t.plan = &long_plan;
-    struct worker *w = add_with(&(struct claim_start){.on_demand = ALL}, 0);
-    w->viewers = 500;
-    w->requested = BOTH;
-    run(60);
-    assert_int_equal(w->grant.refused, TINY);
-    assert_int_equal(w->changes, 1);
-}
-
-/* Without that margin, each change of the costs could end or start it. */
-static void inherited_quality__counts_as_running_once_it_is_granted(void **state)
-{
-    struct allocation_stream s;
-    struct claim c;
-    (void)state;
-    claim_init(&c, &long_plan, &(struct claim_start){.on_demand = ALL}, 0);
-    claim_see_watch(&c, &(struct wire_watch){.requested = BOTH}, 0);
-    claim_describe(&c, ALL, &(struct claim_scale){0}, CLAIM_UNKNOWN_MS, &s);
-    assert_int_equal(s.running, BOTH);
-    claim_describe(&c, ALL, &(struct claim_scale){0}, CLAIM_UNKNOWN_MS, &s);
-    assert_int_equal(s.running, ALL);
-}
-
-/* Costs vary by 5 % in both directions, on nodes of many sizes. */
-static void smaller_qualities__cause_no_flapping(void **state)
-{
-    for (uint32_t millicores = 500; millicores < 3600; millicores += 37) {
-        begin(millicores, UINT32_MAX);
-        t.plan = &long_plan;
-        for (unsigned i = 0; i < WORKERS; i++) {
-            add(1 + (i * i * i), i % 2 == 0 ? SMALL : TINY);
-        }
-        run(10);
-        for (unsigned i = 0; i < WORKERS; i++) {
-            t.workers[i].requested = i + 1 < WORKERS ? SMALL | TINY : ALL;
-        }
-        for (unsigned step = 0; step < 100; step++) {
-            for (unsigned i = 0; i < WORKERS && step == 20; i++) {
-                t.workers[i].changes = 0;
-            }
-            t.cost_percent = 95 + (step * 7 % 11);
-            run(6);
-        }
-        for (unsigned i = 0; i < WORKERS; i++) {
-            assert_in_range(t.workers[i].changes, 0, 2);
-        }
-        end(state);
-    }
+    assert_true(moving_of(first) == SMALL && moving_of(second) == SMALL);
 }
 
 int main(void)
@@ -527,18 +383,8 @@ int main(void)
             worker_of_several_threads_that_gets_less_than_usual__costs_a_small_one, end),
         cmocka_unit_test_teardown(stream_that_was_refused_for_a_hard_scene__gets_another_chance,
                                   end),
-        cmocka_unit_test_teardown(request_for_a_smaller_quality__ends_no_other_one_for_cpu_time,
-                                  end),
-        cmocka_unit_test_teardown(request_for_a_smaller_quality__ends_no_other_one_for_the_limit,
-                                  end),
-        cmocka_unit_test_teardown(smaller_quality_that_runs__leaves_the_main_one_its_rank, end),
-        cmocka_unit_test(successor_of_a_worker__keeps_the_small_quality_that_has_the_viewers),
-        cmocka_unit_test_teardown(main_quality__returns_before_a_smaller_one_that_was_refused, end),
-        cmocka_unit_test(smaller_quality_that_has_replaced_the_main_one__keeps_its_place),
         cmocka_unit_test_teardown(
-            successor_of_a_worker__ends_no_watched_quality_for_one_that_was_refused, end),
-        cmocka_unit_test(inherited_quality__counts_as_running_once_it_is_granted),
-        cmocka_unit_test(smaller_qualities__cause_no_flapping),
+            slowest_viewers_of_all_streams__come_before_a_running_larger_quality, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
