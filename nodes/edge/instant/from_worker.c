@@ -1,6 +1,4 @@
 /* A home's source: a link to the channel's worker. It follows the view to each new worker. */
-#include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/crc32c.h"
@@ -8,37 +6,17 @@
 #include "nodes/edge/edge.h"
 #include "nodes/edge/instant/source.h"
 #include "nodes/services/journal/published.h"
-#include "views/lifecycle/lifecycle.h"
-
-#define DIAL_TIMEOUT_MS 2500 /* a detour has two TLS handshakes */
-#define SILENT_MS       3000
+#include "nodes/services/video/chunk_link.h"
 
 struct from_worker {
     struct instant_source source;
     uint64_t broadcast;
     uint32_t rendition; /* in the view; that of the source for its sound alone */
-    int64_t epoch;      /* of the worker that is dialled or linked */
-    int64_t heard_ms;
-    int64_t cut_us;   /* the channel's, when the ring was last trimmed for a cut */
-    uint64_t version; /* the channel's, when its cues were last read */
+    int64_t cut_us;     /* the channel's, when the ring was last trimmed for a cut */
+    uint64_t version;   /* the channel's, when its cues were last read */
     uint64_t reported_ns;
-    struct http_call *dial;
-    struct env_stream *link;
-    struct bytes in;
+    struct chunk_link link;
 };
-
-static void hang_up(struct from_worker *w)
-{
-    if (w->dial != NULL) {
-        http_call_cancel(w->dial);
-    }
-    if (w->link != NULL) {
-        env_stream_close(w->link, NULL, NULL);
-    }
-    w->dial = NULL;
-    w->link = NULL;
-    bytes_reset(&w->in);
-}
 
 /* Older relays and nodes take the sound's own number for a failure of their hop. */
 static void renumber_sound(const struct wire_frame *frame, uint8_t *bytes)
@@ -50,59 +28,17 @@ static void renumber_sound(const struct wire_frame *frame, uint8_t *bytes)
     }
 }
 
-static void on_read(struct env_stream *link, const uint8_t *data, size_t n, int status)
-{
-    struct from_worker *w = env_stream_data(link);
-    struct wire_frame frame;
-    size_t at = 0;
-    w->heard_ms = instant_source_now_ms(&w->source);
-    bytes_put(&w->in, data, n);
-    int rc = status < 0 ? status : bytes_error(&w->in);
-    while (rc == 0 && at < w->in.len &&
-           (rc = wire_next(w->in.data + at, w->in.len - at, &frame, NULL)) > 0) {
-        renumber_sound(&frame, w->in.data + at);
-        rc = instant_source_take(&w->source, &frame, w->in.data + at, w->heard_ms);
-        at += frame.size;
-    }
-    bytes_consume(&w->in, at);
-    if (rc < 0) {
-        hang_up(w);
-    }
-    if (at > 0) {
-        w->source.changed(&w->source);
-    }
-}
-
-static void on_dialled(void *data, int status, struct env_stream *stream, const uint8_t *early,
-                       size_t n_early)
+static int on_frame(void *data, const struct wire_frame *frame, uint8_t *bytes)
 {
     struct from_worker *w = data;
-    (void)status;
-    w->dial = NULL;
-    w->link = stream;
-    if (stream != NULL) {
-        env_stream_set_data(stream, w);
-        env_stream_read_start(stream, on_read);
-    }
-    if (stream != NULL && n_early > 0) {
-        on_read(stream, early, n_early, 0);
-    }
+    renumber_sound(frame, bytes);
+    return instant_source_take(&w->source, frame, bytes, w->link.heard_ms);
 }
 
-static void dial(struct from_worker *w, const struct config_node *worker)
+static void on_received(void *data)
 {
-    const struct node *node = w->source.node;
-    uint32_t chunks = instant_is_sound(w->source.rendition) ? WIRE_SOUND_CHUNKS : w->rendition;
-    char path[160];
-    (void)snprintf(path, sizeof(path),
-                   "/internal/transcode/chunks?channel=%s&epoch=%" PRId64 "&rendition=%u",
-                   w->source.channel, w->epoch, chunks);
-    const struct http_call_options options =
-        node_request(node, worker, path, DIAL_TIMEOUT_MS, 1024);
-    w->heard_ms = instant_source_now_ms(&w->source);
-    instant_source_relink(&w->source);
-    (void)http_dial_upgrade(node->http_client, &options, "weir-chunks", on_dialled, w, &w->dial,
-                            NULL);
+    struct from_worker *w = data;
+    w->source.changed(&w->source);
 }
 
 /* NULL: the broadcast has ended. */
@@ -127,7 +63,8 @@ static bool is_dropped(const struct from_worker *w, const struct lifecycle_chann
 {
     const struct lifecycle_rendition *r = lifecycle_rendition_by_id(c, w->rendition);
     return r != NULL && edge_rendition_stale(c, r) &&
-           instant_source_is_silent(&w->source, SILENT_MS, instant_source_now_ms(&w->source));
+           instant_source_is_silent(&w->source, CHUNK_LINK_SILENT_MS,
+                                    instant_source_now_ms(&w->source));
 }
 
 static void poll_link(struct instant_source *s)
@@ -139,11 +76,8 @@ static void poll_link(struct instant_source *s)
     }
     trim_after_cut(w, c);
     s->is_dropped = is_dropped(w, c);
-    if (w->epoch != c->worker_epoch || instant_source_now_ms(s) - w->heard_ms > SILENT_MS) {
-        hang_up(w);
-    }
     if (s->demand == INSTANT_FOR_STRANGERS) {
-        hang_up(w);
+        chunk_link_hang_up(&w->link);
         instant_cues_clear(&s->cues); /* they would miss cuts and divisions */
         w->version = 0;
         return;
@@ -152,14 +86,11 @@ static void poll_link(struct instant_source *s)
         s->changed(s);
     }
     w->version = c->version;
-    w->epoch = c->worker_epoch;
     if (w->rendition != 0) {
         edge_demand_audience(&w->reported_ns, s->node, c);
     }
-    const struct config_node *worker =
-        w->dial == NULL && w->link == NULL ? node_named(s->node, c->worker_node) : NULL;
-    if (worker != NULL) {
-        dial(w, worker);
+    if (chunk_link_poll(&w->link, c)) {
+        instant_source_relink(s);
     }
 }
 
@@ -180,9 +111,8 @@ static bool is_cut(const struct instant_source *s)
 static void destroy(struct instant_source *s)
 {
     struct from_worker *w = container_of(s, struct from_worker, source);
-    hang_up(w);
+    chunk_link_close(&w->link);
     instant_source_close(s);
-    bytes_close(&w->in);
     free(w);
 }
 
@@ -207,6 +137,12 @@ struct instant_source *instant_from_worker(struct node *node, const struct edge_
                               .broadcast = c->first_broadcast,
                               .rendition = r->id};
     instant_source_init(&w->source, path);
-    bytes_init(&w->in, INSTANT_RING_BYTES);
+    const struct chunk_link_options link = {.node = node,
+                                            .rendition = is_sound ? WIRE_SOUND_CHUNKS : r->id,
+                                            .frame_bytes_max = INSTANT_RING_BYTES,
+                                            .frame = on_frame,
+                                            .received = on_received,
+                                            .data = w};
+    chunk_link_init(&w->link, &link);
     return &w->source;
 }
