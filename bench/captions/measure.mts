@@ -2,6 +2,7 @@
 import { readArguments, runParts } from '../../bench/lib/command.mjs';
 import { measureFinding } from './found.mjs';
 import { measureSearch } from './search.mjs';
+import { measureSpeech } from './speech.mjs';
 
 const USAGE = './dev bench captions [--quick] [PART...]';
 
@@ -16,6 +17,7 @@ const effort = { quick: values.quick ?? false };
 const PARTS: Record<string, (options: typeof effort) => Promise<void>> = {
   found: measureFinding,
   search: measureSearch,
+  speech: measureSpeech,
 };
 
 await runParts({ all: Object.keys(PARTS), wanted: positionals, usage: USAGE }, (name: string) =>

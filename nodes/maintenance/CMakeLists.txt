@@ -1,5 +1,5 @@
 # Background work of every node.
-foreach(service copies recordings events uploads ladder transcription)
+foreach(service copies listen recordings events uploads ladder transcription)
   add_subdirectory(${service})
   target_link_libraries(weir PRIVATE weir_nodes_maintenance_${service})
 endforeach()

@@ -18,6 +18,7 @@
 #include "nodes/maintenance/events/events.h"
 #include "nodes/maintenance/holding.h"
 #include "nodes/maintenance/ladder/ladder.h"
+#include "nodes/maintenance/listen/listen.h"
 #include "nodes/maintenance/migrator.h"
 #include "nodes/maintenance/probes.h"
 #include "nodes/maintenance/recordings/recordings.h"
@@ -320,6 +321,7 @@ static const struct service shared[] = {
     {"events", FRONT, events_start, .close = events_stop},
     {"event_titles", FRONT, event_titles_start, .close = event_titles_stop},
     {"settings", FRONT, settings_start, .close = settings_stop},
+    {"listen", FRONT, listen_service_start, .stop = listen_service_stop},
     {"recordings", FRONT, recordings_start, .stop = recordings_stop},
     {"uploads", FRONT, uploads_start, .stop = uploads_stop},
     {"ladder", FRONT, ladder_service_start, .stop = ladder_service_stop},

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "nodes/api/channels/activity_request.h"
+#include "nodes/api/channels/captions_health.h"
 #include "nodes/api/channels/channels.h"
 #include "nodes/api/channels/encoder_hold.h"
 #include "nodes/api/disks/warning.h"
@@ -61,7 +62,9 @@ static void reply_with_refusal(struct api_request *req, json_t *answer)
     api_reply(req, 200, answer);
 }
 
-static void reply_health(struct api_request *req, const struct ingest_figures *figures)
+/* `captions` is borrowed, and may be NULL. */
+static void reply_health(struct api_request *req, const struct ingest_figures *figures,
+                         json_t *captions)
 {
     const struct lifecycle_channel *live = lifecycle_live(req->views, req->name);
     struct refusal refusal;
@@ -84,6 +87,9 @@ static void reply_health(struct api_request *req, const struct ingest_figures *f
         json_t *answer = JSON_OBJECT(JSON_FLAG("live", true), JSON_TEXT("encoder", live->encoder),
                                      JSON_INT("since_ms", live->session_ms));
         answer = json_with_fields(answer, json_incref(figures->json));
+        if (captions != NULL) {
+            answer = json_with_field(answer, "captions", json_incref(captions));
+        }
         reply_with_refusal(req, answer);
     }
 }
@@ -91,8 +97,12 @@ static void reply_health(struct api_request *req, const struct ingest_figures *f
 static void get_health(struct api_request *req)
 {
     struct ingest_figures figures;
-    if (api_find_channel(req, NULL) && channel_ask_ingest(req, &figures)) {
-        reply_health(req, &figures);
+    if (!api_find_channel(req, NULL)) {
+        return;
+    }
+    json_t *captions = captions_health_ask(req);
+    if (channel_ask_ingest(req, &figures)) {
+        reply_health(req, &figures, captions);
     }
 }
 

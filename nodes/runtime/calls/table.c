@@ -5,6 +5,7 @@
 
 #include "nodes/runtime/calls/calls.h"
 #include "proto/calls/api.pb-c.h"
+#include "proto/calls/captions.pb-c.h"
 #include "proto/calls/chat.pb-c.h"
 #include "proto/calls/journal.pb-c.h"
 #include "proto/calls/lists.pb-c.h"
@@ -75,6 +76,7 @@ const struct call_type call_types[] = {
     {CALL(node_state), CALL_ALL_NODES, CALL_READ, .timeout = TIMING_CALL_NODE_STATE},
     {CALL(encoder_health), CALL_NODE, CALL_READ, .timeout = TIMING_CALL_ENCODER_HEALTH},
     {CALL(pull_status), CALL_ALL_NODES, CALL_READ, .timeout = TIMING_CALL_PULL_STATUS},
+    {CALL(live_captions), CALL_ALL_NODES, CALL_READ, .timeout = TIMING_CALL_NODE_STATE},
     {CALL(playback), CALL_ALL_NODES, CALL_READ, .timeout = TIMING_CALL_PLAYBACK},
     {CALL(keys), CALL_ALL_NODES, CALL_READ, .timeout = TIMING_CALL_KEYS},
     {CALL(verdict), CALL_HOME, CALL_READ, .key = "partition", .timeout = TIMING_CALL_VERDICT,

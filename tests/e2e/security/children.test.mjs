@@ -3,6 +3,9 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { sendFilm } from '../captions/live_show.mjs';
+import { SENTENCES, speechFilm } from '../captions/speech.mjs';
+import { startSpeechServer } from '../captions/speech_server.mjs';
 import { Cluster, sleep, top, until } from '../lib/cluster.mjs';
 import { makeClip, send } from '../lib/inputs.mjs';
 import { Person, signUpReady } from '../lib/people.mjs';
@@ -25,11 +28,14 @@ media.segment_ms = 1000
 pull.hosts = 127.0.0.1
 `;
 
-let cluster, node, clip, film, image;
+let cluster, node, clip, film, image, speech;
 let nChannels = 0;
 before(async () => {
+  speech = await startSpeechServer();
+  speech.script = () => 'Hello';
+  const config = `${CONFIG}speech.url = ${speech.url}\n`;
   const prepare = (each) =>
-    each.cluster.rewrite(each, `${CONFIG}restream.hosts = 127.0.0.1:${each.ports.rtmp}`);
+    each.cluster.rewrite(each, `${config}restream.hosts = 127.0.0.1:${each.ports.rtmp}`);
   cluster = await Cluster.start(CONFIG, undefined, 1, { whip: true, srt: true, prepare });
   [node] = cluster.nodes;
   clip = await makeClip(join(cluster.dir, 'aac.mp4'));
@@ -42,6 +48,7 @@ before(async () => {
 });
 after(async () => {
   await cluster?.stop();
+  await speech?.close();
   closeWhipLibrary();
 });
 
@@ -188,6 +195,19 @@ const scenarios = {
     const path = `/api/channels/${channel.name}/broadcasts/${broadcast}/captions/en`;
     const file = Buffer.from('WEBVTT\n\n00:00.000 --> 00:01.000\nHello\n');
     await failsClearly(fault, path, file, channel.login);
+  },
+  async utterances(fault, channel, t) {
+    const sentences = SENTENCES.slice(1, 2);
+    const { path } = await speechFilm(join(cluster.dir, 'speech.mp4'), { sentences });
+    await channel.must('POST', '', { language: 'en' });
+    await channel.must('PUT', '/settings', { auto_captions: 'live' });
+    const encoder = sendFilm(path, `${node.rtmp}/${channel.key}`, { loops: true });
+    t.after(() => encoder.kill());
+    await survives(fault, channel);
+    const earlier = speech.requests.length;
+    await until('more speech', () => speech.requests.length > earlier);
+    await channel.must('PUT', '/settings', { auto_captions: 'off' });
+    await until('its end', () => !signalAll('utterances', 0));
   },
   logo: (fault) =>
     failsClearly(fault, '/api/admin/site/logo', image, { 'x-weir-secret': cluster.secret }),

@@ -1,6 +1,5 @@
 /* Any bytes as the input of `weir utterances`: an init segment, and from the first `moof` on a
  * segment. Pieces must be in order, and within their limit. */
-#include <libavutil/log.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -26,7 +25,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     const size_t init_len = (size_t)(type - data) - 4;
     int64_t end_ms = 0;
-    av_log_set_level(AV_LOG_QUIET);
     struct splitter *splitter =
         splitter_new((enum split_mode)(size % SPLIT_MODES), 0, on_piece, &end_ms);
     struct speech_decoder *decoder = speech_decoder_new(splitter);

@@ -9,6 +9,10 @@ export const RecordingNote = later(
   async () => (await withTexts('recording_note', import('./recording_note'))).RecordingNote,
   () => null,
 );
+export const CaptionsNote = later(
+  async () => (await withTexts('captions_note', import('./captions_note'))).CaptionsNote,
+  () => null,
+);
 const HoldNote = later(
   async () => (await withTexts('hold', import('./hold'))).HoldNote,
   () => null,

@@ -12,7 +12,7 @@ import { Room } from '../../parts/room';
 import { StageMessage } from '../../player/stage_frame';
 import { phase, studioChannel } from '../../studio/state';
 import { t } from '../../text';
-import { EncoderNote, RecordingNote, useHealth } from '../health';
+import { CaptionsNote, EncoderNote, RecordingNote, useHealth } from '../health';
 import { Activity } from './activity';
 import { About, BrowserStudio, Key, OutageNote, PlaybackFigures, Restream, Source } from './parts';
 import { Health, LiveStage, OnAir, QuickActions } from './show_parts';
@@ -82,6 +82,7 @@ export function Dashboard({ name }: { name: string }) {
           {health.failed && <OutageNote />}
           <EncoderNote channel={name} health={health} />
           {measured?.recording && <RecordingNote health={measured} />}
+          {measured?.captions?.reason && <CaptionsNote {...measured.captions} />}
         </div>
         {live && <OnAir live={live} known={known} hasEnd={!isFromHere} />}
         <div class={isFromHere ? 'with-chat first' : 'with-chat'}>

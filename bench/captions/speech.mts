@@ -1,0 +1,149 @@
+// What splitting costs in accuracy, and how late live cues are. PocketSphinx is the recogniser.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { print, sum, withCluster } from '../../bench/lib/run.mjs';
+import { sendFilm, watchCues } from '../../tests/e2e/captions/live_show.mjs';
+import { recognise } from '../../tests/e2e/captions/pocketsphinx.mjs';
+import { SENTENCES, speechFilm, wordErrorRate } from '../../tests/e2e/captions/speech.mjs';
+import { startSpeechServer } from '../../tests/e2e/captions/speech_server.mjs';
+import { firstDate, liveBroadcast } from '../../tests/e2e/captions/studio.mjs';
+import { BYTES_PER_SECOND, samplesOf } from '../../tests/e2e/captions/wav.mjs';
+import { type Cluster, until } from '../../tests/e2e/lib/cluster.mjs';
+import { ffmpeg, uploader } from '../../tests/e2e/uploads/upload.mjs';
+
+const QUICK_PAUSES = [0];
+const PAUSES = [0, 1.5]; // seconds that are added between sentences
+const LEAD_SECONDS = 3;
+const WORK_MS = 600_000;
+
+interface Film {
+  path: string;
+  sentences: { text: string; start: number; end: number }[];
+}
+
+interface Request {
+  wav: Buffer;
+}
+
+interface Server {
+  url: string;
+  requests: Request[];
+  script: ((request: Request) => string) | null;
+  close(): Promise<void>;
+}
+
+interface Viewer {
+  chunks: { time: number; epoch: number; arrivedAt?: number }[];
+  cues: { arrivedAt: number }[];
+  socket: { terminate(): void };
+}
+
+type Site = Cluster & { dir: string; nodes: { rtmp: string }[] };
+
+let nChannels = 0;
+
+async function newChannel(site: Site, mode: string) {
+  const name = `speaker${++nChannels}`;
+  const channel = await uploader(site, name);
+  await channel.must('POST', '', { language: 'en' });
+  await channel.must('PUT', '/settings', { auto_captions: mode });
+  return { ...channel, name };
+}
+
+/** Returns the requests that `work` causes. The server responds at once, so none is dropped. */
+async function requestsOf(server: Server, work: () => Promise<unknown>): Promise<Request[]> {
+  const first = server.requests.length;
+  server.script = () => `Piece ${server.requests.length}`;
+  await work();
+  return server.requests.slice(first);
+}
+
+/** Each of these has 16-bit samples at 16 kHz. */
+async function errorRate(film: Film, pieces: Buffer[]): Promise<number> {
+  const heard: { text: string }[] = [];
+  for (const piece of pieces) heard.push(...(await recognise(piece)));
+  const textOf = (parts: { text: string }[]) => parts.map(({ text }) => text).join(' ');
+  return 100 * wordErrorRate(textOf(film.sentences), textOf(heard));
+}
+
+async function upload(site: Site, film: Film): Promise<void> {
+  const channel = await newChannel(site, 'recordings');
+  const id = await channel.send(readFileSync(film.path));
+  await channel.ended(id);
+  await channel.must('PUT', `/audience/${id}`, { audience: 'public' });
+  const state = async () => (await channel.must('GET', `/broadcasts/${id}/transcription`)).state;
+  await until('the transcript', async () => (await state()) === 'done', WORK_MS);
+}
+
+/** Streams the film. Returns what an instant viewer has got, and the time of the film's start. */
+async function stream(site: Site, film: Film) {
+  const [node] = site.nodes;
+  const channel = await newChannel(site, 'live');
+  const encoder = sendFilm(film.path, `${node.rtmp}/${channel.key}`);
+  const viewer = (await watchCues(node, channel.name)) as Viewer;
+  const date = await firstDate(node, channel.name, await liveBroadcast(node, channel.name));
+  await encoder.ended;
+  await channel.must('PUT', '/settings', { auto_captions: 'off' });
+  viewer.socket.terminate();
+  return { viewer, startSeconds: (date - viewer.chunks[0].epoch) / 1000 };
+}
+
+async function measureErrors(site: Site, server: Server, pauses: number[]): Promise<void> {
+  const runs: { whole: number; recording: number; live: number }[] = [];
+  for (const pauseSeconds of pauses) {
+    const end = { text: '', samples: Buffer.alloc(LEAD_SECONDS * BYTES_PER_SECOND) };
+    const sentences = [...SENTENCES, ...SENTENCES, end];
+    const options = { sentences, pauseSeconds, leadSeconds: LEAD_SECONDS };
+    const film: Film = await speechFilm(join(site.dir, 'speech.mp4'), options);
+    const rateOf = async (work: () => Promise<unknown>) => {
+      const requests = await requestsOf(server, work);
+      return errorRate(
+        film,
+        requests.map(({ wav }) => samplesOf(wav)),
+      );
+    };
+    runs.push({
+      whole: await errorRate(film, [await ffmpeg('-i speech.mp4 -ar 16k -f s16le -', site.dir)]),
+      recording: await rateOf(() => upload(site, film)),
+      live: await rateOf(() => stream(site, film)),
+    });
+  }
+  const mean = (key: keyof (typeof runs)[number]): number =>
+    sum(runs, (run: (typeof runs)[number]) => run[key]) / runs.length;
+  print('captions.errors.whole_file', mean('whole'), '% of the words', 1);
+  print('captions.errors.added_recording', mean('recording') - mean('whole'), 'points', 1);
+  print('captions.errors.added_live', mean('live') - mean('whole'), 'points', 1);
+}
+
+/** From the frame at which a sentence's voice ends to its last cue, as both reach the viewer. */
+async function measureDelay(site: Site, server: Server): Promise<void> {
+  const pauseSeconds = 3;
+  const options = { pauseSeconds, leadSeconds: LEAD_SECONDS };
+  const film: Film = await speechFilm(join(site.dir, 'delay.mp4'), options);
+  server.script = () => `Piece ${server.requests.length}`;
+  const { viewer, startSeconds } = await stream(site, film);
+  const shownAt = (seconds: number) =>
+    viewer.chunks.findLast(({ time }) => time <= startSeconds + seconds)?.arrivedAt ?? NaN;
+  const delays = film.sentences.map(({ end }) => {
+    const cue = viewer.cues.findLast(({ arrivedAt }) => arrivedAt < shownAt(end + pauseSeconds));
+    const ms = (cue?.arrivedAt ?? NaN) - shownAt(end);
+    if (!(ms > 0)) throw new Error(`the sentence that ends at ${end} s has no cue`);
+    return ms;
+  });
+  print('captions.live_delay.mean', sum(delays, Number) / delays.length, 'ms');
+  print('captions.live_delay.max', Math.max(...delays), 'ms');
+}
+
+export async function measureSpeech({ quick }: { quick: boolean }): Promise<void> {
+  const server = (await startSpeechServer()) as Server;
+  const config = `media.ladder = none\nspeech.url = ${server.url}\nspeech.send_protected = yes`;
+  const measure = async (site: Site) => {
+    await measureDelay(site, server);
+    await measureErrors(site, server, quick ? QUICK_PAUSES : PAUSES);
+  };
+  try {
+    await withCluster(config, measure, 1);
+  } finally {
+    await server.close();
+  }
+}
