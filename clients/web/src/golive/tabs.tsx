@@ -16,6 +16,10 @@ const AlertsPage = later(
 const Audience = later(
   async () => (await withTexts('settings', import('../audience/settings'))).AudienceSettings,
 );
+const AutomaticCaptions = later(
+  async () =>
+    (await withTexts('automatic_captions', import('./automatic_captions'))).AutomaticCaptions,
+);
 const ChatSettings = later(async () => (await import('./fields')).ChatSettings);
 const Earnings = later(async () => (await withTexts('earnings', import('./earnings'))).Earnings);
 const Embedding = later(
@@ -128,6 +132,7 @@ function allSections({ user, channel, query, hasMoney, dashboard }: Studio): Sec
     { id: 'guests', title: names.guests, content: <Addresses channel={channel} /> },
     { id: 'look', title: t.channelLook, content: <Look channel={channel} /> },
     { id: 'settings', title: names.stream, content: <Settings channel={channel} /> },
+    { id: 'captions', title: t.captionsGroup, content: <AutomaticCaptions channel={channel} /> },
     { id: 'embedding', title: names.embedding, content: <Embedding channel={channel} /> },
     { id: 'webhooks', title: t.webhooks, content: <WebhooksTab path={webhooks} /> },
   ];

@@ -131,14 +131,14 @@ export async function categories(isRefresh = false): Promise<Category[]> {
   return list.sort((a, b) => b.viewers - a.viewers || b.channels - a.channels);
 }
 
-/** With all that the user may watch. `after` continues one list. */
 /** A first page shares its places between accounts, so later pages may repeat some of its items. */
 export const firstOr = (after: string): Record<string, string> =>
   after ? { after } : { spread: '1' };
 
-export async function search(text: string, limit: number, after = ''): Promise<Found> {
+/** With all that the user may watch. `after` continues one list. `more` has further parameters. */
+export async function search(text: string, limit: number, after = '', more = {}): Promise<Found> {
   const nothing: Found = { channels: [], categories: [], broadcasts: [], clips: [], meant: null };
-  const query = new URLSearchParams({ q: text, limit: String(limit), ...firstOr(after) });
+  const query = new URLSearchParams({ q: text, limit: String(limit), ...firstOr(after), ...more });
   // An older node has no personal search, and finds no clips.
   const own = await personal<Found>(`/api/me/search?${query}`);
   const incomplete = cookieUser() !== undefined;

@@ -115,11 +115,13 @@ interface VideoProps {
   by?: ComponentChildren;
   /** The card is one of this collection's. */
   place?: { collection: string; position: number };
+  /** Below the text. */
+  children?: ComponentChildren;
 }
 
 const recently = (ms: number) => (Date.now() - ms < RECENT_MS ? ago(ms) : dateOnly(ms));
 
-export function BroadcastCard({ channel, broadcast: b, by, place }: VideoProps) {
+export function BroadcastCard({ channel, broadcast: b, by, place, children }: VideoProps) {
   const percent = Math.ceil(100 * progressOf(channel, b.broadcast));
   return (
     <article class="card" style={{ '--hue': hue(channel) }}>
@@ -163,6 +165,7 @@ export function BroadcastCard({ channel, broadcast: b, by, place }: VideoProps) 
               ''
             )}
           </p>
+          {children}
         </div>
       </div>
     </article>

@@ -12,6 +12,7 @@ import { explain, invalid, Problem, type Why } from '../parts/problem';
 import { trackName } from '../player/caption_languages';
 import { readsEnglish, t } from '../text';
 import { transcriptLink } from '../videos/links';
+import { Transcription } from './transcription';
 
 const FILE_BYTES_MAX = 8 << 20;
 
@@ -178,6 +179,11 @@ export function Captions({ changed, ...video }: Props) {
           <Track key={track.language} {...video} track={track} removed={done} />
         ))}
       </ul>
+      <Transcription
+        channel={channel}
+        broadcast={broadcast}
+        progressed={(isDone) => (isDone ? done() : again())}
+      />
       <Upload path={path} done={done} />
     </div>
   );

@@ -11,9 +11,11 @@ import { Icon } from '../parts/icon';
 import { List } from '../parts/list';
 import { firstOfEach, usePages, type Paged } from '../parts/use_list';
 import { t } from '../text';
+import { hasPassages, Passages, withSpoken } from '../videos/passages';
 
 const FIRST_PAGE = 12;
 const LATER_PAGE = 48;
+const IN_VIDEOS = { passages: '1' };
 
 type Kind = keyof NonNullable<Found['next']>;
 type Find = (after: string) => Promise<Found>;
@@ -22,8 +24,10 @@ type Find = (after: string) => Promise<Found>;
 function finderOf(text: string): Find {
   let first: Promise<Found> | undefined;
   return (after) => {
-    if (after) return search(text, LATER_PAGE, after);
-    first ??= search(text, FIRST_PAGE).finally(() => (first = undefined));
+    if (after) return search(text, LATER_PAGE, after, IN_VIDEOS);
+    first ??= search(text, FIRST_PAGE, '', IN_VIDEOS)
+      .then(withSpoken)
+      .finally(() => (first = undefined));
     return first;
   };
 }
@@ -95,15 +99,17 @@ const categoryChips = (categories: Found['categories']) => (
   </div>
 );
 
-const videoCards = (videos: Found['broadcasts']) => (
-  <div class="cards">
+const videoCards = (videos: Found['broadcasts'], words: string) => (
+  <div class={hasPassages(videos) ? 'cards found-videos' : 'cards'}>
     {firstOfEach(videos, (v) => v.broadcast).map((v) => (
       <BroadcastCard
         key={v.broadcast}
         channel={v.channel}
         broadcast={v}
         by={<ChannelName name={v.channel} of={v} />}
-      />
+      >
+        <Passages channel={v.channel} video={v} words={words} />
+      </BroadcastCard>
     ))}
   </div>
 );
@@ -158,6 +164,11 @@ export default function Search({ query }: Place) {
       {!first && problem && <NoAnswer again={() => lists.forEach((list) => list.again())} />}
       {!first && !problem && <CardsLoading n={4} />}
       {first?.incomplete && <p class="muted">{t.listIncomplete}</p>}
+      {first && text !== '' && first.captions !== 'all' && (
+        <p class="muted">
+          {first.captions === 'some' ? t.someCaptionsSearched : t.noCaptionsSearched}
+        </p>
+      )}
       {first && isEmpty && <NothingFound meant={first.meant} />}
       <Section title={t.channels} list={channels}>
         {channelRows}
@@ -166,7 +177,7 @@ export default function Search({ query }: Place) {
         {categoryChips}
       </Section>
       <Section title={t.videosTab} list={videos}>
-        {videoCards}
+        {(items) => videoCards(items, text)}
       </Section>
       <Section title={t.clips} list={clips}>
         {clipCards}

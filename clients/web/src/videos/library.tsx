@@ -5,6 +5,7 @@ import { Empty } from '../parts/empty';
 import { List } from '../parts/list';
 import { t } from '../text';
 import { Filters } from './filters';
+import { hasPassages, Passages } from './passages';
 import { choiceOf, ORDERS, searchOf, usePageInUrl } from './query';
 import { useVideos } from './requests';
 
@@ -17,11 +18,13 @@ interface CardsProps {
   /** The videos are the first ones of this collection. */
   collection?: string;
   playing?: string;
+  /** What was searched for. */
+  words?: string;
 }
 
-export function VideoCards({ channel, videos, collection, playing }: CardsProps) {
+export function VideoCards({ channel, videos, collection, playing, words = '' }: CardsProps) {
   return (
-    <div class="cards video-cards">
+    <div class={hasPassages(videos) ? 'cards found-videos' : 'cards video-cards'}>
       {videos.map((video, i) => (
         <BroadcastCard
           key={video.broadcast}
@@ -29,14 +32,17 @@ export function VideoCards({ channel, videos, collection, playing }: CardsProps)
           broadcast={video}
           place={collection ? { collection, position: i + 1 } : undefined}
           by={video.broadcast === playing && <span class="good">{t.nowPlaying}</span>}
-        />
+        >
+          <Passages channel={channel} video={video} words={words} />
+        </BroadcastCard>
       ))}
     </div>
   );
 }
 
 export function Library({ channel, query }: { channel: string; query: URLSearchParams }) {
-  const filter = { order: choiceOf(query, 'order', ORDERS), q: searchOf(query) };
+  const q = searchOf(query);
+  const filter = { order: choiceOf(query, 'order', ORDERS), q, passages: q && '1' };
   const list = usePageInUrl(useVideos(channel, filter, CARDS_PAGE), query, CARDS_PAGE);
   const isEmpty = filter.q === '' && list.items?.length === 0;
   if (isEmpty)
@@ -50,7 +56,7 @@ export function Library({ channel, query }: { channel: string; query: URLSearchP
       <h2 class="sr">{t.videosTab}</h2>
       <Filters query={query} total={list.first?.total} />
       <List list={list} empty={<Empty title={t.nothingFound} />} loading={<CardsLoading n={4} />}>
-        {(videos) => <VideoCards channel={channel} videos={videos} />}
+        {(videos) => <VideoCards channel={channel} videos={videos} words={q} />}
       </List>
     </div>
   );

@@ -11,7 +11,7 @@ import { useList } from '../parts/use_list';
 
 /** Parameters of the API's list. Empty ones are left out. */
 export type Filter = Partial<
-  Record<'order' | 'q' | 'state' | 'kind' | 'collection' | 'personal', string>
+  Record<'order' | 'q' | 'state' | 'kind' | 'collection' | 'personal' | 'passages', string>
 >;
 
 export function videosPath(channel: string, filter: Filter): string {
@@ -26,7 +26,9 @@ export const hasEnded = (video: Broadcast) => !video.live;
 
 async function getVideos(path: string, isRefresh: boolean) {
   const page = await listFor<BroadcastList>(path, isRefresh);
-  return page && { ...page, broadcasts: page.broadcasts.filter(hasEnded) };
+  // The running broadcast is a result if its chapters or captions match.
+  const isListed = (video: Broadcast) => hasEnded(video) || 'passages' in video;
+  return page && { ...page, broadcasts: page.broadcasts.filter(isListed) };
 }
 
 export function useVideos(channel: string, filter: Filter, size: number) {
