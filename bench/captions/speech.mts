@@ -102,8 +102,9 @@ async function measureErrors(site: Site, server: Server, pauses: number[]): Prom
         requests.map(({ wav }) => samplesOf(wav)),
       );
     };
+    const whole = (await ffmpeg('-i speech.mp4 -ar 16k -f s16le -', site.dir)) as Buffer;
     runs.push({
-      whole: await errorRate(film, [await ffmpeg('-i speech.mp4 -ar 16k -f s16le -', site.dir)]),
+      whole: await errorRate(film, [whole]),
       recording: await rateOf(() => upload(site, film)),
       live: await rateOf(() => stream(site, film)),
     });
@@ -115,17 +116,22 @@ async function measureErrors(site: Site, server: Server, pauses: number[]): Prom
   print('captions.errors.added_live', mean('live') - mean('whole'), 'points', 1);
 }
 
-/** From the frame at which a sentence's voice ends to its last cue, as both reach the viewer. */
+/** From the end of a sentence to its last cue, as both reach the viewer. */
 async function measureDelay(site: Site, server: Server): Promise<void> {
   const pauseSeconds = 3;
   const options = { pauseSeconds, leadSeconds: LEAD_SECONDS };
   const film: Film = await speechFilm(join(site.dir, 'delay.mp4'), options);
   server.script = () => `Piece ${server.requests.length}`;
   const { viewer, startSeconds } = await stream(site, film);
-  const shownAt = (seconds: number) =>
-    viewer.chunks.findLast(({ time }) => time <= startSeconds + seconds)?.arrivedAt ?? NaN;
+  /** The film has ten frames a second, so most moments lie between two. */
+  const shownAt = (seconds: number): number => {
+    const moment = startSeconds + seconds;
+    const frame = viewer.chunks.filter(({ time }) => time <= moment).at(-1);
+    return frame?.arrivedAt ? frame.arrivedAt + 1000 * (moment - frame.time) : NaN;
+  };
   const delays = film.sentences.map(({ end }) => {
-    const cue = viewer.cues.findLast(({ arrivedAt }) => arrivedAt < shownAt(end + pauseSeconds));
+    const nextAt = shownAt(end + pauseSeconds);
+    const cue = viewer.cues.filter(({ arrivedAt }) => arrivedAt < nextAt).at(-1);
     const ms = (cue?.arrivedAt ?? NaN) - shownAt(end);
     if (!(ms > 0)) throw new Error(`the sentence that ends at ${end} s has no cue`);
     return ms;

@@ -1,5 +1,5 @@
 /* One run of TASK_LISTEN: it sends a live stream's utterances to the speech server, one after the
- * other, and writes their cues to the log. Nothing of the video's path waits for it. Loop thread. */
+ * other, and writes their cues to the log. Video never waits for it. Loop thread. */
 #ifndef NODES_MAINTENANCE_LISTEN_STREAM_H
 #define NODES_MAINTENANCE_LISTEN_STREAM_H
 

@@ -190,7 +190,7 @@ test('a cut withholds the utterances that wait', async (t) => {
   assert.equal(cues[0].text, vera.requests()[1].text, 'no other audio has left since the cut');
 });
 
-test('while the server hangs, video goes on, the health says why, and the gap is filled later', async (t) => {
+test('a hanging server shows in the health, and costs no video or recorded cue', async (t) => {
   const lena = await show(t, 'lena');
   const viewer = await lena.watch();
   await getsCue(viewer);
