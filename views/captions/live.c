@@ -377,13 +377,34 @@ static int refuse_if_cut(const struct caption_track *track, struct speech_range 
     return speech_touches_cut(track->recording, range) ? VERDICT_FENCED : VERDICT_OK;
 }
 
+/* 1: a person has supplied or deleted that track of an ended recording. */
+static int is_taken_over(struct recording *r, const char *language)
+{
+    struct caption_track track;
+    int rc = captions_track(r, language, &track);
+    if (rc != 0 && rc != WEIR_ENOTFOUND) {
+        return rc;
+    }
+    if (track.is_authored) {
+        return 1;
+    }
+    rc = transcription_find(&track, TRANSCRIPTION_STOPPED);
+    if (rc != 0) {
+        return rc == WEIR_ENOTFOUND ? 0 : rc;
+    }
+    return 1;
+}
+
 /* VERDICT_DUPLICATE: the speech at this date has its captions. */
 static int check_unheard(const struct cue_fold *c, int64_t date_ms)
 {
     const struct place at = place_of_date(c, date_ms);
     struct recording r = {.txn = c->f->txn, .channel = c->f->name, .id = at.broadcast};
     const struct caption_track track = {.recording = &r, .language = c->m->language};
-    const int rc = heard_contains(&track, at.position_ms);
+    int rc = heard_contains(&track, at.position_ms);
+    if (rc == 0 && at.broadcast != c->f->channel->broadcast.id) {
+        rc = is_taken_over(&r, track.language);
+    }
     return rc == 1 ? VERDICT_DUPLICATE : rc;
 }
 

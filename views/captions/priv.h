@@ -59,6 +59,8 @@ int transcription_fold_task(struct lifecycle_fold *f, const Weir__TaskStep *m);
 int transcription_fold_speech(struct lifecycle_fold *f, const Weir__RecordedSpeech *m);
 /* Adds to the recognised time of the running broadcast. */
 int transcription_count_live(struct lifecycle_fold *f, uint32_t ms);
+/* WEIR_ENOTFOUND unless the last request was for that track, and has this ending. */
+int transcription_find(const struct caption_track *track, enum transcription_ending ending);
 /* A person has replaced or deleted the track, which ends its task. */
 int transcription_on_replace(const struct caption_track *track);
 /* The recording is deleted, or in the trash. */

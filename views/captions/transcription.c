@@ -154,6 +154,17 @@ int transcription_resume(struct recording *r)
     return rc == 0 && is_open(state) ? recording_request(r, TASK_TRANSCRIBE, false) : rc;
 }
 
+int transcription_find(const struct caption_track *track, enum transcription_ending ending)
+{
+    Weir__Transcription *state = NULL;
+    const int rc = transcription_get(track->recording, &state);
+    if (rc != 0) {
+        return rc;
+    }
+    const bool is_found = strcmp(state->language, track->language) == 0 && state->ending == ending;
+    return is_found ? 0 : WEIR_ENOTFOUND;
+}
+
 int transcription_on_replace(const struct caption_track *track)
 {
     struct recording *r = track->recording;

@@ -168,5 +168,8 @@ int captions_fold_track(struct lifecycle_fold *f, const Weir__CaptionTrack *m)
         return take_piece(f, &r, m);
     }
     rc = captions_track(&r, m->language, &track);
+    if (rc == WEIR_ENOTFOUND) { /* it may be about to get its first cue */
+        rc = transcription_find(&track, TRANSCRIPTION_OPEN);
+    }
     return rc == 0 ? delete_track(&track) : recording_verdict(rc);
 }

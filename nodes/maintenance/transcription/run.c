@@ -15,7 +15,7 @@
 #define LINGER_MS    500   /* of an utterance's last cue */
 #define SHORTEST_MS  500   /* of a cue that is delayed for the one before */
 #define CUES_BYTES   (CUE_MINUTE_BYTES_MAX / 2)
-#define FAILURES_MAX 8 /* in a row, if the last one is a crash of the decoder */
+#define FAILURES_MAX 8 /* in a row, if the last one would repeat for ever */
 
 /* Why the work on a range stops, beside errors. 0: it goes on. */
 enum { STOP_RANGE_DONE = 1, STOP_CUT, STOP_TURN_OVER, STOP_NOTHING_LEFT };
@@ -167,6 +167,9 @@ static int recognise(struct transcribing *w, const struct utterance *u, struct b
     if (rc == WEIR_EAUTH) {
         return STOP_CUT; /* choosing the next range finds out why */
     }
+    if (rc == WEIR_EINVAL && t->stored.failures >= FAILURES_MAX) {
+        return refuse(t, "the speech server keeps rejecting this audio or its language");
+    }
     return rc != 0 ? fail(t, rc, err.text) : 0;
 }
 
@@ -195,8 +198,8 @@ static int fail_to_read(const struct transcribing *w, int status)
     if (status == WEIR_ENOTFOUND && !is_unchanged(w)) {
         return STOP_CUT;
     }
-    if (status == WEIR_EPROTO && t->stored.failures >= FAILURES_MAX) {
-        return refuse(t, "the recording's audio can't be decoded");
+    if ((status == WEIR_EPROTO || status == WEIR_ENOTFOUND) && t->stored.failures >= FAILURES_MAX) {
+        return refuse(t, "the recording's audio is missing, or can't be decoded");
     }
     return fail(t, status, "the recording's audio could not be read");
 }
@@ -242,6 +245,7 @@ static int open_range(struct transcribing *w, struct recording *r)
     w->version = r->version;
     w->heard_ms = rest.next.from_ms;
     w->shown_ms = 0;
+    w->memory = (struct speech_memory){0}; /* a result that a cut has discarded comes again */
     return recorded_audio_open(&w->audio, w->task, r, rest.next);
 }
 

@@ -182,7 +182,8 @@ int speech_response_read(const struct config *config, const struct speech_respon
         (void)snprintf(what, sizeof(what), "responds with status %ld", r->status);
         describe(ret_fault, what, remedy_of_status(config, r->status));
         service_text_add(&ret_fault->what, ": ", r->refusal.text, NULL);
-        return WEIR_EUNAVAILABLE;
+        const bool blames_request = r->status == 400 || r->status == 413 || r->status == 422;
+        return blames_request ? WEIR_EINVAL : WEIR_EUNAVAILABLE;
     }
     const enum speech_reading reading =
         speech_transcript_read(r->body, r->len, duration_ms, memory, ret_transcript);

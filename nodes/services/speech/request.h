@@ -36,7 +36,8 @@ struct speech_fault {
 };
 
 /* The transcript is that of speech_transcript_read. WEIR_ETIMEOUT; WEIR_EUNAVAILABLE: the server is
- * absent or refuses; WEIR_EPROTO: its response is no transcription. These fill the fault. */
+ * absent or fails; WEIR_EINVAL: it rejects this request; WEIR_EPROTO: its response is no
+ * transcription. These fill the fault. */
 int speech_response_read(const struct config *config, const struct speech_response *response,
                          uint32_t duration_ms, struct speech_memory *memory,
                          struct speech_transcript *ret_transcript, struct speech_fault *ret_fault);

@@ -131,6 +131,22 @@ test('a cut during the work is not sent, and erases a result that comes later', 
   );
 });
 
+test('a sentence is not lost when the silence before it is cut', async () => {
+  const ben = await channelWith('ben');
+  const held = Promise.withResolvers();
+  let n = 0;
+  server.script = ({ seconds }) => {
+    const text = `a sentence of ${Math.round(seconds)} seconds`;
+    return ++n === 2 ? held.promise.then(() => text) : text;
+  };
+  const video = await ben.upload(long);
+  await until('the second request', () => n === 2, WORK_MS);
+  await ben.must('POST', '/cut', { broadcast: video.broadcast, from_ms: 20_000, to_ms: 24_000 });
+  held.resolve();
+  await ben.reaches(video, 'done');
+  assertOneCueEach(await ben.cuesOf(video), long.sentences);
+});
+
 test('a narrower audience stops the work, and a request continues it', async () => {
   const eli = await channelWith('eli');
   const counter = countRequests(2);

@@ -520,6 +520,9 @@ static void cues__stay_deleted_but_are_not_corrected(void **state)
 {
     Weir__CaptionEdit m = WEIR__CAPTION_EDIT__INIT;
     (void)state;
+    feed_close(&then);
+    feed_open_topics(&then,
+                     (const uint32_t[VIEW_TOPICS]){[VIEW_ACCOUNTS] = 1, [VIEW_LIFECYCLE] = 1});
     assert_int_equal(later(VIEW_LIFECYCLE, "mara", &m.base), RESTORE_UNDO);
     feed_rules(&then, VIEW_LIFECYCLE, VIEW_RULES_16);
     assert_int_equal(later(VIEW_LIFECYCLE, "mara", &m.base), RESTORE_KEEP);

@@ -293,6 +293,12 @@ static void live_speech__counts_on_both_sides_of_a_division(void **state)
     REST("0-15000 of 15000");
     assert_string_equal(rest_of(2), "2000-4000 of 2000");
     assert_int_equal(track_of(2).n_cues, 1);
+    OK(request(true));
+    OK(upload(NULL));
+    IS(DUPLICATE, hear_live(10000, 12000, "late"));
+    OK(upload("by hand"));
+    IS(DUPLICATE, hear_live(10000, 12000, "late"));
+    assert_cues("0-1000 by hand|");
 }
 
 static void speech__that_touches_a_cut_is_refused(void **state)
@@ -369,6 +375,9 @@ static void file__ends_the_task_and_is_never_replaced(void **state)
     IS(DUPLICATE, request(true));
     OK(request(false));
     REST("0-20000 of 20000");
+    OK(upload(NULL));
+    assert_int_equal(count_tasks(), 0);
+    IS(NOT_FOUND, upload(NULL));
 }
 
 static void task__rests_in_the_trash_and_ends_with_its_recording(void **state)
