@@ -11,7 +11,7 @@ const WAIT_MS = 60_000;
 const WORD_MS = 400;
 const CUE_WORDS = [2, 5, 10, 20, 40, 100];
 
-const markerOf = (n: number) => `marker${n}x`;
+const markerOf = (n: number) => `w${n}x`;
 
 /** From the request that writes the word until another node finds it. */
 async function msUntilFound(site: Site, channel: string, word: string, write: () => Promise<void>) {

@@ -17,8 +17,10 @@ const wordsAt = (...places: number[]) => places.map(wordAt).join(' ');
 /** A word's frequency falls with its place. The first one is in nearly every row. */
 const QUERIES: Record<string, (round: number) => string> = {
   rare_word: (round) => wordsAt(20_000 + round),
+  common_word: (round) => wordsAt(100 + 10 * round),
   frequent_word: () => wordsAt(1),
   frequent_phrase: () => wordsAt(1, 2),
+  eight_words: () => wordsAt(1, 2, 3, 4, 5, 6, 7, 8),
   mixed_phrase: (round) => wordsAt(1, 300 + round, 2),
   absent_word: (round) => `absent${round}`,
 };
@@ -55,7 +57,8 @@ async function measureQueries(node: Node, line: string, rounds: number): Promise
       const began = performance.now();
       const { total, incomplete } = await search(node, 'club', wordsOf(round));
       times.push(performance.now() - began);
-      if (total > 0 === (kind === 'absent_word')) throw new Error(`${kind} finds ${total}`);
+      if (!incomplete && total > 0 === (kind === 'absent_word'))
+        throw new Error(`${kind} finds ${total}`);
       if (incomplete) nIncomplete++;
     }
     medians.push(percentile(times, 50));

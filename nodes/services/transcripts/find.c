@@ -7,6 +7,8 @@
 #include "nodes/services/transcripts/index_priv.h"
 #include "nodes/services/transcripts/rows.h"
 
+#define EXACT_SHARE 4 /* the search for the terms in a row may add this fraction of the time */
+
 struct finder {
     struct transcript_index *index;
     const struct transcript_query *query;
@@ -18,6 +20,7 @@ struct finder {
     unsigned place;
     int64_t channel;
     size_t first_hit, at_hit;
+    unsigned n_uses; /* of a word */
 };
 
 /* A scan returns one of these, or an error. The rows that it has read count in each case. */
@@ -99,28 +102,19 @@ static int take_exact(struct finder *f, int64_t video, int64_t key)
     return 0;
 }
 
-/* --- Scans. The expression is in index->tagged; its words need no escapes --- */
+/* --- Scans --- */
 
-static void put_phrase(struct finder *f, const char *words, size_t len)
-{
-    struct bytes *out = &f->index->tagged;
-    const bool is_prefix = search_last_word_letters(words, len) >= TRANSCRIPT_PREFIX_LETTERS;
-    bytes_printf(out, "%s\"", out->len > 0 ? " AND " : "");
-    transcript_words_tag(f->channel, words, len, out);
-    bytes_printf(out, "\"%s", is_prefix ? " *" : "");
-}
-
-static int scan(struct finder *f, row_cb take)
+static int scan(struct finder *f, const struct bytes *expression, row_cb take)
 {
     struct transcript_index *index = f->index;
     sqlite3_stmt *stmt = index->statements[TEXT_FIND];
-    if (bytes_error(&index->tagged) != 0) {
+    if (bytes_error(expression) != 0) {
         return error_set(f->err, WEIR_ENOMEM, "search: out of memory");
     }
     if (cpu_limit_is_reached(&f->limit)) {
         return FOUND_SOME;
     }
-    (void)sqlite3_bind_text(stmt, 1, (const char *)index->tagged.data, (int)index->tagged.len,
+    (void)sqlite3_bind_text(stmt, 1, (const char *)expression->data, (int)expression->len,
                             SQLITE_STATIC);
     index->limit = &f->limit;
     int code = SQLITE_DONE, rc = 0;
@@ -138,27 +132,86 @@ static int scan(struct finder *f, row_cb take)
     return rc;
 }
 
+/* Words are letters and digits, so they need no escapes. */
+static void put_words(const struct finder *f, const char *words, size_t len, struct bytes *out)
+{
+    bytes_put_u8(out, '"');
+    transcript_words_tag(f->channel, words, len, out);
+    bytes_put_u8(out, '"');
+}
+
+static int count_use(struct finder *f, int64_t video, int64_t key)
+{
+    (void)video;
+    (void)key;
+    return ++f->n_uses < TRANSCRIPT_FREQUENT_ROWS ? 0 : FOUND_SOME;
+}
+
+/* Returns 1 if the last word also stands for longer ones, or 0. FTS5 would merge all their uses
+ * before it gives the first row. */
+static int is_prefix(struct finder *f, const char *words, size_t len)
+{
+    const char *blank = memrchr(words, ' ', len);
+    const size_t last = blank != NULL ? (size_t)(blank - words) + 1 : 0;
+    if (search_last_word_letters(words, len) < TRANSCRIPT_PREFIX_LETTERS) {
+        return 0;
+    }
+    f->n_uses = 0;
+    bytes_reset(&f->index->words);
+    put_words(f, words + last, len - last, &f->index->words);
+    const int rc = scan(f, &f->index->words, count_use);
+    return rc < 0 ? rc : rc == FOUND_ALL;
+}
+
+static int add_phrase(struct finder *f, const char *words, size_t len, struct bytes *expression)
+{
+    const int rc = is_prefix(f, words, len);
+    if (rc < 0) {
+        return rc;
+    }
+    bytes_printf(expression, "%s", expression->len > 0 ? " AND " : "");
+    put_words(f, words, len, expression);
+    bytes_printf(expression, "%s", rc == 1 ? " *" : "");
+    return 0;
+}
+
+static int find_matches(struct finder *f, struct bytes *expression)
+{
+    const struct search_terms *t = &f->terms;
+    int rc = 0;
+    bytes_reset(expression);
+    for (unsigned i = 0; rc == 0 && i < t->n; i++) {
+        rc = add_phrase(f, t->words + t->phrases[i].from, t->phrases[i].len, expression);
+    }
+    return rc == 0 ? scan(f, expression, take_match) : rc;
+}
+
+/* This only improves the passages, so no result is missing if its time runs out. */
+static int prefer_exact(struct finder *f, struct bytes *expression)
+{
+    const struct cpu_limit of_query = f->limit;
+    f->limit = cpu_limit_start(f->index->file.env, f->query->time_ns / EXACT_SHARE);
+    bytes_reset(expression);
+    int rc = add_phrase(f, f->terms.words, f->terms.len, expression);
+    if (rc == 0) {
+        rc = scan(f, expression, take_exact);
+    }
+    f->limit = of_query;
+    return rc < 0 ? rc : FOUND_ALL;
+}
+
 static int search_channel(struct finder *f)
 {
-    const struct search_terms *terms = &f->terms;
     int rc = transcript_index_channel(f->index, f->query->channels[f->place], &f->channel, f->err);
     if (rc <= 0) {
         return rc;
     }
     f->first_hit = f->at_hit = f->hits->n;
-    bytes_reset(&f->index->tagged);
-    for (unsigned i = 0; i < terms->n; i++) {
-        put_phrase(f, terms->words + terms->phrases[i].from, terms->phrases[i].len);
-    }
-    rc = scan(f, take_match);
-    if (rc != FOUND_ALL || terms->n == 1 || f->hits->n == f->first_hit) {
+    rc = find_matches(f, &f->index->tagged);
+    if (rc != FOUND_ALL || f->terms.n == 1 || f->hits->n == f->first_hit) {
         return rc;
     }
-    /* This only improves the passages, so no result is missing if its time runs out. */
-    bytes_reset(&f->index->tagged);
-    put_phrase(f, terms->words, terms->len);
-    rc = scan(f, take_exact);
-    return rc < 0 ? rc : FOUND_ALL;
+    return prefer_exact(f, &f->index->tagged);
 }
 
 int transcript_index_find(struct transcript_index *index, const struct transcript_query *query,

@@ -68,6 +68,8 @@ int transcript_index_purge_step(struct transcript_index *index, struct error *er
 #define TRANSCRIPT_HIT_KEYS     6     /* three passages, each of which two rows may have */
 /* A shorter term must be a whole word. It would be the beginning of much that is said. */
 #define TRANSCRIPT_PREFIX_LETTERS 4
+/* So must one that is a whole word in so many rows of the channel. */
+#define TRANSCRIPT_FREQUENT_ROWS 8192
 
 struct transcript_query {
     char text[SEARCH_QUERY_MAX + 1];

@@ -158,6 +158,21 @@ static void words__are_found_as_people_type_them(void **state)
     FINDS("club", "?!", "");
 }
 
+static void frequent_word__is_no_beginning(void **state)
+{
+    static const char *rows[TRANSCRIPT_FREQUENT_ROWS];
+    (void)state;
+    for (unsigned i = 0; i + 1 < TRANSCRIPT_FREQUENT_ROWS; i++) {
+        rows[i] = "with";
+    }
+    assert_int_equal(try_put("club", 1, 0, rows), 0);
+    PUT("club", 2, 0, "without");
+    FINDS("club", "with", "1:0,1,2,3,4,5 2:0 ");
+    PUT("club", 3, 0, "with");
+    FINDS("club", "with", "1:0,1,2,3,4,5 3:0 ");
+    assert_false(is_incomplete);
+}
+
 static void channels__share_nothing(void **state)
 {
     (void)state;
@@ -273,6 +288,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(words__are_found_as_people_type_them),
+        TEST(frequent_word__is_no_beginning),
         TEST(channels__share_nothing),
         TEST(rows_with_the_phrase__come_first),
         TEST(range__replaces_only_its_rows),
