@@ -9,8 +9,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define SPLIT_HZ             16000
-#define SPLIT_SAMPLES_PER_MS (SPLIT_HZ / 1000)
+#define SPLIT_SAMPLES_PER_MS 16
+#define SPLIT_HZ             (SPLIT_SAMPLES_PER_MS * 1000)
 #define SPLIT_PIECE_MS_MAX   30000
 
 enum split_mode {
