@@ -10,8 +10,12 @@ KINDS=(lint client page tools unit tsan fuzz e2e sanitized jepsen)
 
 # --- Linters ---
 
+# All files at once would take CI longer than all its other work. Each part has its own share.
+CLANG_TIDY_PARTS=6
+
 list_lint() {
-    printf '%s\n' fast plan bench-types comparison-types clang-tidy clang-tidy-changed
+    printf '%s\n' fast plan bench-types comparison-types clang-tidy-changed
+    seq -f 'clang-tidy-%g' $CLANG_TIDY_PARTS
 }
 
 needs_lint() {
@@ -47,8 +51,8 @@ run_lint() {
             tests/e2e/node_modules/.bin/tsc --project bench/captions
         ;;
     comparison-types) tests/e2e/node_modules/.bin/tsc --project tests/e2e/release/comparison ;;
-    clang-tidy) lint_clang_tidy ;;
     clang-tidy-changed) lint_changed_files ;;
+    clang-tidy-*) lint_clang_tidy --part "${1##*-}/$CLANG_TIDY_PARTS" ;;
     esac
 }
 

@@ -1,7 +1,7 @@
 // Runs the linters on the files of the checkout in the working directory, for `./dev lint`.
 //
-//   main.mjs [--since COMMIT [--includers N]] [--build FOLDER] [--fix] [--list] [--skip LINTER]
-//            [LINTER...]
+//   main.mjs [--since COMMIT [--includers N]] [--part K/N] [--build FOLDER] [--fix] [--list]
+//            [--skip LINTER] [LINTER...]
 //
 // Exit status: 0 without findings, 1 with findings, 2 when a linter could not run.
 import { parseArgs } from 'node:util';
@@ -29,6 +29,7 @@ function readArguments() {
     options: {
       since: { type: 'string' },
       includers: { type: 'string', default: 'Infinity' },
+      part: { type: 'string', default: '1/1' },
       build: { type: 'string', default: 'build-lint' },
       fix: { type: 'boolean', default: false },
       list: { type: 'boolean', default: false },
@@ -42,6 +43,13 @@ function readArguments() {
   }
   const names = positionals.length > 0 ? positionals : known;
   return { ...values, names: names.filter((name) => !values.skip.includes(name)) };
+}
+
+/** Every N-th file, from the K-th on. So the N parts have all files, and take about as long. */
+function partOf(files, part) {
+  const [k, n] = (/^(\d+)\/(\d+)$/.exec(part) ?? []).slice(1).map(Number);
+  if (!(k >= 1 && k <= n)) throw new LintError('--part: expected K/N, with K from 1 to N');
+  return files.filter((_, i) => i % n === k - 1);
 }
 
 function pathsFor(name, files) {
@@ -90,7 +98,8 @@ async function main() {
   const options = readArguments();
   const all = await sourceFiles();
   const { since, includers } = options;
-  const selected = since ? await changedSince(since, all, Number(includers)) : all;
+  const changed = since ? await changedSince(since, all, Number(includers)) : all;
+  const selected = partOf(changed, options.part);
   if (options.list) {
     selected.forEach((file) => console.log(file.path));
     return 0;

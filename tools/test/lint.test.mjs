@@ -212,6 +212,15 @@ test('since__selects_changed_files_and_those_that_include_them', (t) => {
   assert.ok(selected().includes('log/other.c'));
 });
 
+test('parts__have_each_file_once', (t) => {
+  const checkout = new Checkout(t, { 'a.c': '', 'b.c': '', 'c.c': '', 'd.h': '' });
+  const listed = (...args) => lint(checkout, ['--list', ...args]).output.match(/\S+/g) ?? [];
+  const parts = [1, 2, 3].map((k) => listed('--part', `${k}/3`));
+  assert.ok(parts.every((part) => part.length > 0));
+  assert.deepEqual(parts.flat().sort(), listed().sort());
+  assert.match(lint(checkout, ['--part', '4/3']).output, /--part: expected K\/N/);
+});
+
 test('conditionals__are_nested_only_within_one_expression', () => {
   const nested = [
     'x = a ? b : c ? d : e;',
