@@ -237,5 +237,5 @@ test('one Save stores the title, description, date, thumbnail and chapters', asy
   await playing(visitor, 'The last knot');
   await visitor.getByText('Bring <b>two</b> ropes.').waitFor();
   await visitor.getByText(/May 4, 2019 · 3:00 · \d+ view/).waitFor();
-  await expectTexts(visitor, CARDS, ['Rope', 'Bowline']);
+  await expectTexts(visitor, '.chapter-list bdi', ['Rope', 'Bowline']);
 });
