@@ -81,6 +81,7 @@ test('only an editor removes a chapter', async (t) => {
   const browser = await launch();
   const page = await openAs(t, browser, node, mara.owner, `/mara/vod/${rerun.broadcast}`);
   t.after(() => browser.close());
+  await page.getByRole('tab', { name: 'Chapters' }).click();
   const button = page.getByRole('button', { name: 'Remove: Again' });
   await button.scrollIntoViewIfNeeded();
   await inspect(page, 'chapter-removal');

@@ -217,6 +217,7 @@ test('a broadcast is rewound, clipped, cut, replayed, exported and deleted', asy
       await point(page, 38, 'click');
       await playsBehindCut(page, 96, 56);
       await inspect(page, 'recording');
+      await page.getByRole('tab', { name: 'Chapters' }).click();
       await page.getByRole('link', { name: 'Out of the harbour' }).click();
       await playsAt(page, 0);
       await page.setViewportSize({ width: 360, height: 740 });
