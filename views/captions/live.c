@@ -274,6 +274,20 @@ static int end_open_cue(struct cue_fold *c)
     return replace(c, &c->open, &ended);
 }
 
+/* An utterance, or a cue and the one that it replaces or ends, can lie around a division. */
+static void note_broadcasts(const struct cue_fold *c)
+{
+    struct lifecycle_outcome *outcome = c->f->outcome;
+    const uint64_t others[] = {outcome->broadcast, c->replaced.broadcast, c->open.broadcast};
+    for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
+        if (others[i] != 0 && others[i] != c->cue.broadcast) {
+            outcome->other_with_cues = others[i];
+        }
+    }
+    outcome->broadcast = c->cue.broadcast;
+    outcome->changed_cues = true;
+}
+
 static int store_cue(struct cue_fold *c)
 {
     int rc = end_open_cue(c);
@@ -281,8 +295,7 @@ static int store_cue(struct cue_fold *c)
         return rc;
     }
     c->f->channel->version++;
-    c->f->outcome->broadcast = c->cue.broadcast;
-    c->f->outcome->changed_cues = true;
+    note_broadcasts(c);
     rc = replace(c, &c->replaced, &c->cue);
     return rc == 0 ? captions_stream_write(c->f->txn, c->f->name, &c->stream) : rc;
 }

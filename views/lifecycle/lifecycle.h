@@ -314,6 +314,7 @@ struct lifecycle_outcome {
     uint32_t rendition;
     enum lifecycle_gap_reason gap; /* a gap of the recording begins with this record */
     bool changes_no_video;         /* a follow, a rate, a cue or an upload's progress */
+    uint64_t other_with_cues; /* beside a division, the second broadcast whose cues have changed */
     /* Reruns that it has cut, hidden or shown again. Treat each as `removed` and `discards`. */
     const struct lifecycle_copy *copies;
 };

@@ -521,6 +521,7 @@ static void on_event(void *feed, const struct view_event *event)
     if (outcome->changed_cues || outcome->removed) {
         note_video(f, outcome->channel, outcome->broadcast, !outcome->removed);
     }
+    note_video(f, outcome->channel, outcome->other_with_cues, false);
     if (changed_videos_of(f->views, event, &change) && change.kind != CHANGED_CLIP) {
         note_video(f, outcome->channel, change.id, false);
     }

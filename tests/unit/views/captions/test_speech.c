@@ -301,6 +301,26 @@ static void live_speech__counts_on_both_sides_of_a_division(void **state)
     assert_cues("0-1000 by hand|");
 }
 
+static void cue__that_moves_over_a_division_names_both_broadcasts(void **state)
+{
+    Weir__BroadcastDivide divide = WEIR__BROADCAST_DIVIDE__INIT;
+    Weir__CaptionCue m = WEIR__CAPTION_CUE__INIT;
+    (void)state;
+    m.language = m.id = m.text = message_text("en");
+    m.start_ms = FEED_START_MS + 18000;
+    OK(feed_message(&feed, &m.base));
+    assert_int_equal(feed.outcome.other_with_cues, 0);
+    divide.worker_epoch = feed.worker;
+    divide.broadcast_id = 2;
+    OK(feed_message(&feed, &divide.base));
+    OK(feed_start(&feed, 0, 10, false));
+    play(10, 2);
+    m.start_ms = FEED_START_MS + 22000;
+    OK(feed_message(&feed, &m.base));
+    assert_int_equal(feed.outcome.broadcast, 2);
+    assert_int_equal(feed.outcome.other_with_cues, FEED_BROADCAST);
+}
+
 static void speech__that_touches_a_cut_is_refused(void **state)
 {
     (void)state;
@@ -460,6 +480,7 @@ int main(void)
         T(live_speech__is_stored_once_and_leaves_its_gaps),
         T(live_speech__pauses_for_a_token),
         T(live_speech__counts_on_both_sides_of_a_division),
+        T(cue__that_moves_over_a_division_names_both_broadcasts),
         T(speech__that_touches_a_cut_is_refused),
         T(task__continues_after_a_takeover_without_repeats),
         T(new_cues__share_their_purges),
