@@ -60,7 +60,7 @@ static const struct range single[] = {
 static const struct range blanks[] = {{0x01, 0x20},     {0x85, 0x85},     {0xa0, 0xa0},
                                       {0x2000, 0x200a}, {0x2028, 0x2029}, {0x3000, 0x3000}};
 
-/* Letters that differ from what people type without their keyboard, and that the tokenizer keeps. */
+/* Letters that the tokenizer keeps, but that people replace if their keyboard lacks them. */
 static const struct {
     uint32_t letter;
     const char *plain;
@@ -72,11 +72,26 @@ static const struct {
     {0x623, "ا"}, {0x625, "ا"}, {0x649, "ي"},
 };
 
+/* Of the UTF-8 sequence that begins with this byte; 0: it begins none. */
+static unsigned sequence_length(uint8_t first)
+{
+    if (first < 0x80) {
+        return 1;
+    }
+    if (first < 0xc0) {
+        return 0;
+    }
+    if (first < 0xe0) {
+        return 2;
+    }
+    return first < 0xf0 ? 3 : 4;
+}
+
 uint32_t search_code_point(const uint8_t **at, const uint8_t *end)
 {
     static const uint32_t least[] = {0, 0, 0x80, 0x800, 0x10000};
     const uint8_t *p = *at;
-    unsigned n = p[0] < 0x80 ? 1 : p[0] < 0xc0 ? 0 : p[0] < 0xe0 ? 2 : p[0] < 0xf0 ? 3 : 4;
+    const unsigned n = sequence_length(p[0]);
     uint32_t c = n <= 1 ? p[0] : p[0] & (0x7fu >> n);
     *at = p + 1;
     if (n == 0 || (size_t)(end - p) < n) {
@@ -101,7 +116,10 @@ void search_put_code_point(struct bytes *out, uint32_t c)
         bytes_put_u8(out, (uint8_t)c);
         return;
     }
-    unsigned n = c < 0x800 ? 2 : c < 0x10000 ? 3 : 4;
+    unsigned n = 2;
+    if (c >= 0x800) {
+        n = c < 0x10000 ? 3 : 4;
+    }
     bytes_put_u8(out, (uint8_t)(0xf00u >> n | c >> 6 * (n - 1)));
     while (--n > 0) {
         bytes_put_u8(out, (uint8_t)(0x80 | (c >> 6 * (n - 1) & 0x3f)));
@@ -314,10 +332,14 @@ enum search_match search_terms_match(const struct search_terms *t, const char *w
 {
     const char *at = t->n == 0 ? NULL : search_words_find(words, t->words, t->len);
     if (at != NULL) {
-        bool whole = ends_word(at[t->len]), start = at == words;
-        return start && at[t->len] == '\0' ? SEARCH_EQUAL
-               : start                     ? (whole ? SEARCH_START_WORD : SEARCH_START)
-                                           : (whole ? SEARCH_INSIDE_WORD : SEARCH_INSIDE);
+        const bool is_whole = ends_word(at[t->len]);
+        if (at != words) {
+            return is_whole ? SEARCH_INSIDE_WORD : SEARCH_INSIDE;
+        }
+        if (at[t->len] == '\0') {
+            return SEARCH_EQUAL;
+        }
+        return is_whole ? SEARCH_START_WORD : SEARCH_START;
     }
     for (unsigned i = 0; i < t->n; i++) {
         if (search_words_find(words, t->words + t->phrases[i].from, t->phrases[i].len) == NULL) {

@@ -28,7 +28,7 @@
 #define CHANGES_MAX    64 /* waiting for the worker */
 #define TICK_US        1000000
 #define POLL_US        50000
-#define COMPARISON_US  6000 /* between its slices, so that requests get most turns of a large site */
+#define COMPARISON_US  6000 /* between its slices, so that requests get most turns */
 #define FULL_US        2000
 #define RETRY_US       1000000
 #define RETRY_MAX_US   600000000

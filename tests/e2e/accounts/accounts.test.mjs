@@ -227,7 +227,19 @@ test('the API describes itself, and answers with JSON everywhere', async () => {
   assert.equal(paths['/api/channels/{name}/key'].post['x-right'], 'owner');
   assert.deepEqual(
     paths['/api/channels/{name}/broadcasts'].get.parameters.map((p) => p.name),
-    ['name', 'limit', 'after', 'personal', 'shared', 'order', 'q', 'state', 'kind', 'collection'],
+    [
+      'name',
+      'limit',
+      'after',
+      'personal',
+      'shared',
+      'order',
+      'q',
+      'passages',
+      'state',
+      'kind',
+      'collection',
+    ],
   );
   assert.ok(paths['/api/channels/{name}/broadcasts/{id}/chat'].get && paths['/api/oembed'].get);
   assert.ok(paths['/api/streams'].get && paths['/api/login'].post.requestBody);

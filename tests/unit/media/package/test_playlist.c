@@ -108,10 +108,10 @@ static void master__lists_variants_with_their_attributes(void **state)
     (void)state;
     static const struct playlist_variant variants[] = {
         {"source.m3u8", "avc1.64001f,mp4a.40.2", 3200000, 0, 0, 1280, 720, 29970, PLAYLIST_VARIANT,
-         0, NULL, NULL},
+         0, NULL, NULL, false},
         {"360p.m3u8", "avc1.64001e,mp4a.40.2", 900000, 0, 0, 640, 360, 30000, PLAYLIST_VARIANT, 0,
-         NULL, NULL},
-        {"audio.m3u8", "mp4a.40.2", 160000, 0, 0, 0, 0, 0, PLAYLIST_VARIANT, 0, NULL, NULL},
+         NULL, NULL, false},
+        {"audio.m3u8", "mp4a.40.2", 160000, 0, 0, 0, 0, 0, PLAYLIST_VARIANT, 0, NULL, NULL, false},
     };
     struct bytes out;
     bytes_init(&out, 4096);
