@@ -314,7 +314,7 @@ static void render__refuses_text_that_breaks_out_of_its_attribute(void **state)
     struct bytes out;
     bytes_init(&out, 4096);
     static const struct playlist_variant bad[] = {
-        {"a.m3u8", "x\"\n#EXT", 1, 0, 0, 0, 0, 0, PLAYLIST_VARIANT, 0, NULL, NULL}};
+        {"a.m3u8", "x\"\n#EXT", 1, 0, 0, 0, 0, 0, PLAYLIST_VARIANT, 0, NULL, NULL, false}};
     assert_int_equal(
         playlist_render_master(&(struct playlist_master){.variants = bad, .n = 1}, &out),
         WEIR_EINVAL);
