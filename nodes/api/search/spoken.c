@@ -307,6 +307,6 @@ json_t *search_ask_spoken(struct api_request *req, const char *text, unsigned li
     json_t *fields =
         api_own_json(req, JSON_OBJECT(JSON_SHARE("spoken", page),
                                       JSON_TEXT("captions", coverage_names[coverage])));
-    const int rc = fields != NULL ? 0 : WEIR_ENOMEM;
-    return api_check(req, rc, "search") ? fields : NULL;
+    const int built = fields != NULL ? 0 : WEIR_ENOMEM;
+    return api_check(req, built, "search") ? fields : NULL;
 }
