@@ -93,7 +93,8 @@ async function expectNoRequests(channel) {
 
 test('viewers get the spoken words, and the recording has them at their times', async (t) => {
   const sentences = [SENTENCES[1], SENTENCES[4]];
-  const options = { sentences, leadSeconds: 6, pauseSeconds: 3 };
+  // The show must outlast the recogniser, however slow that is.
+  const options = { sentences, leadSeconds: 6, pauseSeconds: 3, tailSeconds: 60 };
   const film = await speechFilm(join(cluster.dir, 'words.mp4'), options);
   const mara = await show(t, 'mara', { film, loops: false });
   server.script = null;
@@ -101,7 +102,7 @@ test('viewers get the spoken words, and the recording has them at their times', 
   await mara.says('working');
   assert.match(await textAt(node, '/hls/mara/master.m3u8'), /TYPE=SUBTITLES.*LANGUAGE="en"/);
   await until('both sentences', () => viewer.cues.length >= 2);
-  await mara.encoder.ended;
+  await mara.plays(2);
 
   const spoken = sentences.map(({ text }) => text).join(' ');
   const heard = viewer.cues.map(({ text }) => text).join(' ');

@@ -33,13 +33,19 @@ function voiceIn(samples) {
 const silence = (seconds) => Buffer.alloc(2 * Math.round(seconds * RATE));
 
 /** Returns `{wav, seconds, sentences: [{text, start, end}]}`. A pause follows each sentence. */
-export function speechTrack({ sentences = SENTENCES, leadSeconds = 1, pauseSeconds = 1.5 } = {}) {
+export function speechTrack({
+  sentences = SENTENCES,
+  leadSeconds = 1,
+  pauseSeconds = 1.5,
+  tailSeconds = 0,
+} = {}) {
   let all = silence(leadSeconds);
   const timed = sentences.map(({ text, samples }) => {
     const [start, end] = voiceIn(samples).map((at) => at + all.length / BYTES_PER_SECOND);
     all = Buffer.concat([all, samples, silence(pauseSeconds)]);
     return { text, start, end };
   });
+  all = Buffer.concat([all, silence(tailSeconds)]);
   return { wav: wavOf(all), seconds: all.length / BYTES_PER_SECOND, sentences: timed };
 }
 

@@ -161,6 +161,7 @@ const INTENDED_SINCE_05: Listed[] = [
     /weir views schema .*: lacks .*"table":"(\w+_reservation(s|_ends)|engine_outbox)"/,
     /weir views schema .*: lacks .*"table":"(watch_positions|private_deliveries|account_tokens)"/,
     /weir views schema .*: lacks .*"table":"(broadcast_(renditions|segments)|recording_gaps)"/,
+    /weir views schema .*: lacks .*"table":"caption_(tracks|streams)"/,
   ],
   PERSONAL_SCHEDULES,
   [
