@@ -111,6 +111,21 @@ struct cue captions_as_spoken(const struct live_cue *cue)
     return (struct cue){cue->position_ms, cue->position_ms + cue->duration_ms, cue->shown.text};
 }
 
+static uint8_t flags_of(const struct live_cue *cue)
+{
+    uint8_t flags = 0;
+    if (cue->is_open) {
+        flags |= FLAG_OPEN;
+    }
+    if (cue->is_erased) {
+        flags |= FLAG_ERASED;
+    }
+    if (cue->is_automatic) {
+        flags |= FLAG_AUTOMATIC;
+    }
+    return flags;
+}
+
 int captions_recent_write(struct fold_txn *txn, const char *channel, struct caption_stream *stream,
                           const struct live_cue *cue)
 {
@@ -122,8 +137,7 @@ int captions_recent_write(struct fold_txn *txn, const char *channel, struct capt
     struct bytes b;
     bytes_init(&b, LIFECYCLE_VALUE_MAX);
     put_numbers(&b, numbers, sizeof(numbers) / sizeof(numbers[0]));
-    bytes_put_u8(&b, (cue->is_open ? FLAG_OPEN : 0) | (cue->is_erased ? FLAG_ERASED : 0) |
-                         (cue->is_automatic ? FLAG_AUTOMATIC : 0));
+    bytes_put_u8(&b, flags_of(cue));
     text_put(&b, cue->language);
     text_put(&b, cue->id);
     text_put(&b, cue->shown.text);

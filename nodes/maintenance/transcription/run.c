@@ -15,7 +15,7 @@
 #define LINGER_MS    500   /* of an utterance's last cue */
 #define SHORTEST_MS  500   /* of a cue that is delayed for the one before */
 #define CUES_BYTES   (CUE_MINUTE_BYTES_MAX / 2)
-#define FAILURES_MAX 8 /* in a row, if the last one would repeat for ever */
+#define FAILURES_MAX 8 /* in a row; then rejected or unreadable audio stops the task */
 
 /* Why the work on a range stops, beside errors. 0: it goes on. */
 enum { STOP_RANGE_DONE = 1, STOP_CUT, STOP_TURN_OVER, STOP_NOTHING_LEFT };
