@@ -47,7 +47,13 @@ const DIFFERENCES = [
     reason: 'The release has no cases for newer commands.',
     released: 'const all = await commands();',
     now: `const all = await commands();
-      covered.push('user sso', 'user disconnect', 'tasks');`,
+      covered.push('user sso', 'user disconnect', 'user creations', 'tasks', 'proxy');`,
+  },
+  {
+    file: 'accounts/accounts',
+    reason: 'The list of broadcasts has a new, optional parameter.',
+    released: "'order', 'q', 'state'",
+    now: "'order', 'q', 'passages', 'state'",
   },
 ];
 
