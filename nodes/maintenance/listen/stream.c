@@ -6,11 +6,11 @@
 #include "base/logging.h"
 #include "base/metrics.h"
 #include "nodes/maintenance/listen/audio.h"
+#include "nodes/maintenance/listen/record.h"
 #include "nodes/services/journal/published.h"
 #include "nodes/services/speech/consent.h"
 #include "nodes/services/speech/speech.h"
 #include "nodes/site/audience/right.h"
-#include "proto/messages.h"
 #include "views/captions/speech.h"
 #include "views/lifecycle/journal.h"
 
@@ -176,16 +176,6 @@ static const struct lifecycle_rendition *source_of(const struct task *t)
     return source != NULL && source->n_segments > 0 ? source : NULL;
 }
 
-/* The fold finds a cue's position by these segments' dates too, so the two steps cancel out. */
-static int64_t date_of(const struct lifecycle_rendition *source, int64_t ms)
-{
-    unsigned i = source->n_segments - 1;
-    while (i > 0 && source->segments[i]->start_us / 1000 > ms) {
-        i--;
-    }
-    return source->segments[i]->wall_ms + ms - (source->segments[i]->start_us / 1000);
-}
-
 static int write_speech(struct task *t, Weir__LiveSpeech m)
 {
     Weir__PublishedEnd end;
@@ -218,29 +208,16 @@ static int write_cues(struct request *r, const struct bytes *list)
     struct stream *s = r->stream;
     const struct utterance *speech = &r->utterance.speech;
     const struct lifecycle_rendition *source = source_of(s->task);
-    if (source == NULL) {
+    const struct heard_utterance heard = {.silent_from_ms = r->utterance.silent_from_ms,
+                                          .start_ms = speech->start_ms,
+                                          .end_ms = speech->end_ms,
+                                          .cues = list};
+    struct speech_record record;
+    if (source == NULL || !speech_record_fill(source, &heard, &record)) {
         return 0;
     }
-    Weir__CaptionCue cues[SPEECH_LIVE_CUES_MAX], *pointers[SPEECH_LIVE_CUES_MAX];
-    Weir__LiveSpeech m = WEIR__LIVE_SPEECH__INIT;
-    const int64_t start_date = date_of(source, speech->start_ms);
-    m.language = r->language;
-    m.speech_ms = (uint32_t)(speech->end_ms - speech->start_ms);
-    m.from_ms = MIN(date_of(source, r->utterance.silent_from_ms), start_date);
-    m.to_ms = start_date + m.speech_ms;
-    m.cues = pointers;
-
-    struct cursor rest;
-    struct cue cue;
-    cursor_init(&rest, list->data, list->len);
-    for (; m.n_cues < SPEECH_LIVE_CUES_MAX && cue_take(&rest, &cue); m.n_cues++) {
-        Weir__CaptionCue *next = pointers[m.n_cues] = &cues[m.n_cues];
-        weir__caption_cue__init(next);
-        next->text = message_text(cue.text);
-        next->start_ms = MIN(start_date + cue.start_ms, m.to_ms - 1);
-        next->duration_ms = (uint32_t)(cue.end_ms - cue.start_ms);
-    }
-    const int rc = write_speech(s->task, m);
+    record.message.language = r->language;
+    const int rc = write_speech(s->task, record.message);
     if (rc != 0) {
         return rc;
     }
