@@ -1,7 +1,7 @@
 /* The first phase of a planned stop (docs/internals/recovery.md). The node takes no new work, but
  * serves as before until all of this is true:
  *
- *   its roles have handed over their work, and its journals are closed
+ *   its roles and services have handed over their work, and its journals are closed
  *   no node that stops too needs it to close its own journals (nodes/transcode/notices.h)
  *   the successors of its workers have had time to start, before its leaders move
  *

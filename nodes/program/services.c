@@ -292,6 +292,7 @@ struct service {
     int (*start)(struct node *node, void **ret_state, struct error *err);
     void (*stop)(void *state, void (*cb)(void *data), void *data);
     void (*close)(void *state);
+    bool (*hand_over)(void *state, uint64_t elapsed_ms); /* may be NULL */
 };
 
 #define FRONT (CONFIG_ROLE_ALL & ~(uint32_t)CONFIG_ROLE_LOG)
@@ -321,7 +322,8 @@ static const struct service shared[] = {
     {"events", FRONT, events_start, .close = events_stop},
     {"event_titles", FRONT, event_titles_start, .close = event_titles_stop},
     {"settings", FRONT, settings_start, .close = settings_stop},
-    {"listen", FRONT, listen_service_start, .stop = listen_service_stop},
+    {"listen", FRONT, listen_service_start, .stop = listen_service_stop,
+     .hand_over = listen_service_hand_over},
     {"recordings", FRONT, recordings_start, .stop = recordings_stop},
     {"uploads", FRONT, uploads_start, .stop = uploads_stop},
     {"ladder", FRONT, ladder_service_start, .stop = ladder_service_stop},
@@ -348,7 +350,8 @@ static struct service service_at(unsigned index)
         return shared[index];
     }
     const struct role *role = roles[index - N_SHARED];
-    return (struct service){role->name, role->bit, role->start, .stop = role->stop};
+    return (struct service){role->name, role->bit, role->start, .stop = role->stop,
+                            .hand_over = role->hand_over};
 }
 
 int services_start(struct node *node, struct services **ret_services, struct error *err)
@@ -381,10 +384,10 @@ int services_start(struct node *node, struct services **ret_services, struct err
 bool services_hand_over(struct services *s, uint64_t elapsed_ms)
 {
     bool is_done = true;
-    for (unsigned i = N_SHARED; i < s->n_started; i++) {
-        const struct role *role = roles[i - N_SHARED];
-        if ((s->node->config->roles & role->bit) != 0 && role->hand_over != NULL) {
-            is_done &= role->hand_over(s->states[i], elapsed_ms);
+    for (unsigned i = 0; i < s->n_started; i++) {
+        const struct service service = service_at(i);
+        if ((s->node->config->roles & service.roles) != 0 && service.hand_over != NULL) {
+            is_done &= service.hand_over(s->states[i], elapsed_ms);
         }
     }
     return is_done;

@@ -147,6 +147,13 @@ int listen_service_start(struct node *node, void **ret_state, struct error *err)
     return 0;
 }
 
+bool listen_service_hand_over(void *state, uint64_t elapsed_ms)
+{
+    const struct listen_service *service = state;
+    (void)elapsed_ms;
+    return service == NULL || task_queue_hand_over(service->queue);
+}
+
 static void on_queue_freed(void *data)
 {
     struct listen_service *service = data;

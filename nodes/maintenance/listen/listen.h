@@ -6,6 +6,7 @@
 #include "nodes/runtime/role.h"
 
 int listen_service_start(struct node *node, void **ret_state, struct error *err);
+bool listen_service_hand_over(void *state, uint64_t elapsed_ms);
 void listen_service_stop(void *state, void (*cb)(void *data), void *data);
 
 #endif
