@@ -7,6 +7,7 @@
 #include "views/recording/priv.h"
 
 #define FIRST_CHAPTER_MS 5000 /* a title that is set this early counts from the start */
+#define AUTHORED_RULES   VIEW_RULES_16
 
 struct chapter {
     int64_t at_ms;
@@ -84,6 +85,18 @@ int recording_chapters(struct recording *r, recording_chapter_cb cb, void *data)
     return walk(r, list_shown, &(struct listing){cb, data});
 }
 
+int recording_chapter_is_authored(const struct recording *r, int64_t at_ms)
+{
+    struct cursor c;
+    const int rc = view_read(r->txn, KEY(recording_chapter_marks, r->channel, r->id, at_ms), &c);
+    if (rc != 0) {
+        return rc;
+    }
+    (void)text_borrow(&c);
+    (void)text_borrow(&c);
+    return cursor_left(&c) > 0 && cursor_u8(&c) == 1;
+}
+
 struct retitling {
     struct lifecycle_info *info;
     bool is_title_cut, is_category_cut;
@@ -127,14 +140,23 @@ int recording_hide_cut_texts(struct recording *r, struct lifecycle_info *info)
 
 /* --- The fold --- */
 
-int recording_put_chapter(struct lifecycle_fold *f, uint64_t id, int64_t at_ms, const char *title,
-                          const char *category)
+static int put_mark(struct lifecycle_fold *f, uint64_t id, int64_t at_ms, const char *title,
+                    const char *category, bool is_authored)
 {
     struct bytes b;
     bytes_init(&b, LIFECYCLE_VALUE_MAX);
     text_put(&b, title);
     text_put(&b, category);
+    if (is_authored && fold_rules(f->txn) >= AUTHORED_RULES) {
+        bytes_put_u8(&b, 1);
+    }
     return view_put_bytes(f->txn, KEY(recording_chapter_marks, f->name, id, at_ms), &b);
+}
+
+int recording_put_chapter(struct lifecycle_fold *f, uint64_t id, int64_t at_ms, const char *title,
+                          const char *category)
+{
+    return put_mark(f, id, at_ms, title, category, true);
 }
 
 int recording_add_chapter(struct lifecycle_fold *f, const Weir__BroadcastInfo *m)
@@ -151,7 +173,7 @@ int recording_add_chapter(struct lifecycle_fold *f, const Weir__BroadcastInfo *m
         at_ms = (end->position_us + end->duration_us) / 1000;
     }
     at_ms = at_ms < FIRST_CHAPTER_MS ? 0 : at_ms;
-    return recording_put_chapter(f, r.id, at_ms, m->title, m->category);
+    return put_mark(f, r.id, at_ms, m->title, m->category, false);
 }
 
 static int remove_chapter(const struct recording *r, int64_t at_ms)

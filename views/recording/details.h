@@ -30,6 +30,9 @@ int64_t recording_shown_ms(struct views *views, const char *channel,
                            const struct lifecycle_broadcast *broadcast);
 /* The result belongs to `r`. */
 int recording_details_get(const struct recording *r, Weir__RecordingDetails **ret_details);
+/* For the chapter that starts there. 1: an editor or an uploaded file has written it. 0: it is a
+ * stream's title, or older than VIEW_RULES_16. In chapters.c. */
+int recording_chapter_is_authored(const struct recording *r, int64_t at_ms);
 /* Without the viewers of the live broadcast. */
 int recording_views(const struct recording *r, uint64_t *ret_views);
 /* The chosen frame, unless a cut has it. Otherwise the one after a third of the video, or the

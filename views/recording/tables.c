@@ -42,7 +42,7 @@ TABLE(recording_pictures, "p", "A preview picture.",
 
 TABLE(recording_chapter_marks, "m", "The start of a chapter.",
       .key = {CHANNEL_PART, BROADCAST_PART, PART("position_ms", U64)},
-      .value = AS_CUSTOM("title, category; empty if it was removed"),
+      .value = AS_CUSTOM("title, category, and 1 if a person wrote it; empty if it was removed"),
       .with_channel = ERASED_BY("broadcast_delete"), .with_broadcast = DELETED(AT_ONCE));
 
 TABLE(recording_details, "D", "A recording's own date, description and thumbnail.",

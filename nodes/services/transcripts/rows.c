@@ -73,6 +73,7 @@ int transcript_row_read(const struct caption_track *track, int64_t number,
 /* --- Chapters --- */
 
 struct chapter_walk {
+    const struct recording *recording;
     recording_chapter_cb cb;
     void *data;
     unsigned n;
@@ -83,8 +84,9 @@ static int pass_chapter(void *walk, int64_t position_ms, const char *title, cons
 {
     struct chapter_walk *w = walk;
     const bool is_the_only = w->n == 0 && position_ms == 0;
-    if (is_the_only || w->n == DETAILS_CHAPTERS_MAX) {
-        return 1;
+    const int counts = is_the_only ? recording_chapter_is_authored(w->recording, 0) : 1;
+    if (counts != 1 || w->n == DETAILS_CHAPTERS_MAX) {
+        return counts < 0 ? counts : 1;
     }
     w->n++;
     w->rc = w->cb(w->data, position_ms, title, category);
@@ -93,7 +95,7 @@ static int pass_chapter(void *walk, int64_t position_ms, const char *title, cons
 
 int transcript_chapters(struct recording *r, recording_chapter_cb cb, void *data)
 {
-    struct chapter_walk w = {.cb = cb, .data = data};
+    struct chapter_walk w = {.recording = r, .cb = cb, .data = data};
     const int rc = recording_chapters(r, pass_chapter, &w);
     return rc < 0 ? rc : w.rc;
 }

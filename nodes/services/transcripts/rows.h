@@ -44,8 +44,9 @@ void transcript_row_close(struct transcript_row *row);
 int transcript_row_read(const struct caption_track *track, int64_t number,
                         struct transcript_row *row);
 
-/* The newest DETAILS_CHAPTERS_MAX chapters, newest first. An only chapter at the start is left out:
- * every stream has that one, with its first title. */
+/* The newest DETAILS_CHAPTERS_MAX chapters, newest first. An only chapter at the start is left out,
+ * unless a person has written it. Every stream has that one, with a title that the video either
+ * still has, or has lost on purpose. */
 int transcript_chapters(struct recording *r, recording_chapter_cb cb, void *data);
 
 /* What a video has to index. */
