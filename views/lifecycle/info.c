@@ -78,6 +78,7 @@ int lifecycle_store_info(struct lifecycle_fold *f, const Weir__BroadcastInfo *m,
     if (rc == 0 && b.ended_ms == 0 &&
         (strcmp(info.title, m->title) != 0 || strcmp(info.category, m->category) != 0)) {
         rc = recording_add_chapter(f, m);
+        f->detail = 1;
     }
     if (rc == 0 && b.ended_ms != 0 && append_ms - b.ended_ms >= RECORDING_SETTLED_MS &&
         fold_rules(txn) >= VIEW_RULES_15) {
@@ -86,6 +87,7 @@ int lifecycle_store_info(struct lifecycle_fold *f, const Weir__BroadcastInfo *m,
     return rc;
 }
 
+/* The event's detail is 1 if a chapter of a running broadcast begins. */
 int lifecycle_fold_info(struct lifecycle_fold *f, const Weir__BroadcastInfo *m)
 {
     f->outcome->broadcast = m->broadcast_id;

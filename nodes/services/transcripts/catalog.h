@@ -15,10 +15,16 @@ struct catalog_channel {
     uint64_t last_change; /* the worker's number of the last one for a video that lagged */
 };
 
+/* Cues that start in this range may have changed, and so may the chapters. */
+struct catalog_span {
+    int64_t from_ms, to_ms; /* both inclusive */
+};
+#define CATALOG_WHOLE_VIDEO ((struct catalog_span){0, CUE_START_MS_MAX})
+
 /* One walk over a video's rows. */
 struct catalog_reading {
     bool is_running;
-    int64_t from_number; /* of the rows of each language */
+    int64_t from_number, last_number; /* of the rows of each language */
     int64_t next_key;
     uint64_t stamp;
 };
@@ -37,9 +43,10 @@ struct catalog_video {
     uint64_t stamp, last_change;
 
     /* What it lacks */
-    bool is_changed; /* from `changed_ms` on, since a reading last began */
+    bool is_changed; /* within `changed`, since a reading last began */
+    bool is_urgent;  /* that is more than live cues */
     bool is_lagging; /* it lacks more than the newest live cues */
-    int64_t changed_ms;
+    struct catalog_span changed;
     uint64_t queued_ns;
     struct catalog_reading reading;
 };

@@ -8,8 +8,9 @@
  * the file's. So a start, a snapshot or a move indexes only what is new, and the file needs no
  * offsets. From the beginning of a comparison on, events queue the videos that they change.
  *
- * Queued videos take turns, and come before comparisons. One that has only got live cues waits for
- * the next tick, and only its last minutes are read. */
+ * Queued videos take turns, and come before comparisons. One that has only got live cues or a live
+ * chapter waits for the next tick, and only its last minutes are read. After a recognised piece or
+ * a correction, only the rows around it are read. */
 #include "nodes/services/transcripts/feed.h"
 
 #include <stdlib.h>
@@ -23,6 +24,8 @@
 #include "views/changes/changed_videos.h"
 #include "views/store/folder.h"
 #include "views/text.h"
+
+#define LIFECYCLE_BODY(name) WEIR__LIFECYCLE_RECORD__BODY_##name
 
 #define SLICE_VIDEOS   16
 #define CHANGES_MAX    64 /* waiting for the worker */
@@ -180,11 +183,17 @@ static void mark_seen(struct transcript_feed *f, struct catalog_video *v)
     list_push_back(&p->seen, &v->in_partition);
 }
 
-/* `from_ms` is 0, unless the video has only got live cues. */
-static void queue(struct transcript_feed *f, struct catalog_video *v, bool is_live, int64_t from_ms)
+/* `is_live`: the video has only got live cues or a new chapter. */
+static void queue(struct transcript_feed *f, struct catalog_video *v, struct catalog_span span,
+                  bool is_live)
 {
-    v->changed_ms = v->is_changed ? MIN(v->changed_ms, from_ms) : from_ms;
+    if (v->is_changed) {
+        span.from_ms = MIN(span.from_ms, v->changed.from_ms);
+        span.to_ms = MAX(span.to_ms, v->changed.to_ms);
+    }
+    v->changed = span;
     v->is_changed = true;
+    v->is_urgent |= !is_live;
     if (list_empty(&v->in_queue)) {
         v->queued_ns = now_ns(f);
         list_push_back(&f->live, &v->in_queue);
@@ -231,7 +240,7 @@ static void give(struct transcript_feed *f, struct catalog_video *v, struct tran
 /* The partition's next comparison queues the video again. */
 static void postpone(struct transcript_feed *f, struct catalog_video *v)
 {
-    v->is_changed = v->reading.is_running = false;
+    v->is_changed = v->is_urgent = v->reading.is_running = false;
     v->stamp = 0;
     catalog_set_lagging(v, false);
     distrust(partition_of(f, v));
@@ -248,6 +257,9 @@ static int read_due(struct transcript_feed *f)
         postpone(f, v);
         return 0;
     }
+    if (v->pass != partition_of(f, v)->pass) { /* it may have changed without events too */
+        v->changed = CATALOG_WHOLE_VIDEO;
+    }
     const int rc = transcript_read_slice(f->views, v, &c);
     if (rc == WEIR_ENOTFOUND) {
         return forget(f, v);
@@ -260,7 +272,7 @@ static int read_due(struct transcript_feed *f)
     if (c != NULL) {
         give(f, v, c);
     }
-    if (v->reading.is_running || (v->is_changed && v->changed_ms == 0 && v->is_lagging)) {
+    if (v->reading.is_running || v->is_urgent) {
         list_push_back(&f->due, &v->in_queue);
         return 0;
     }
@@ -303,7 +315,7 @@ static int compare_video(void *comparison, const char *channel, const struct lif
     mark_seen(f, v);
     v->started_ms = b->started_ms;
     if (outline.stamp == 0 || outline.stamp != v->stamp) {
-        queue(f, v, false, 0);
+        queue(f, v, CATALOG_WHOLE_VIDEO, false);
     }
     return 0;
 }
@@ -327,7 +339,7 @@ static void queue_unseen(struct transcript_feed *f, struct partition *p)
         struct catalog_video *v =
             list_entry(list_next(&p->unseen), struct catalog_video, in_partition);
         mark_seen(f, v);
-        queue(f, v, false, 0);
+        queue(f, v, CATALOG_WHOLE_VIDEO, false);
     }
 }
 
@@ -479,16 +491,8 @@ static void on_tick(struct work *work)
 
 /* --- Events --- */
 
-/* A live cue starts within a minute of the stream's end, and so does the one that it replaces. A
- * batch of records may be older than that; the broadcast's end then reads everything again. */
-static int64_t live_cues_from_ms(const struct lifecycle_channel *live)
-{
-    return MAX((lifecycle_live_size(live).us / 1000) - (2 * CAPTION_DISTANCE_MS_MAX), 0);
-}
-
-/* `has_only_cues`: nothing else of the video has changed. */
 static void note_video(struct transcript_feed *f, const char *channel, uint64_t broadcast,
-                       bool has_only_cues)
+                       struct catalog_span span, bool is_live)
 {
     if (broadcast == 0 || f->stage != FOLLOWING) {
         return;
@@ -498,35 +502,83 @@ static void note_video(struct transcript_feed *f, const char *channel, uint64_t 
         pause_after(f, error_name(WEIR_ENOMEM));
         return;
     }
-    const struct lifecycle_channel *live = lifecycle_live(f->views, channel);
-    const bool is_live = has_only_cues && live != NULL && live->broadcast.id == broadcast;
     if (list_empty(&v->in_partition)) {
         mark_seen(f, v);
     }
-    queue(f, v, is_live, is_live ? live_cues_from_ms(live) : 0);
+    queue(f, v, span, is_live);
     if (!is_live) {
         wake(f);
     }
 }
 
+static void note_whole_video(struct transcript_feed *f, const char *channel, uint64_t broadcast)
+{
+    note_video(f, channel, broadcast, CATALOG_WHOLE_VIDEO, false);
+}
+
+/* For a record that only adds to a broadcast, which may have ended meanwhile. A live cue starts
+ * within a minute of the stream's end, and so does the one that it replaces. A batch of records may
+ * be older than that; the broadcast's end then reads everything again. */
+static void note_addition(struct transcript_feed *f, const char *channel, uint64_t broadcast)
+{
+    const struct lifecycle_channel *live = lifecycle_live(f->views, channel);
+    struct catalog_span span = CATALOG_WHOLE_VIDEO;
+    const bool is_live = live != NULL && live->broadcast.id == broadcast;
+    if (is_live) {
+        span.from_ms = (lifecycle_live_size(live).us / 1000) - (2 * CAPTION_DISTANCE_MS_MAX);
+    }
+    note_video(f, channel, broadcast, span, is_live);
+}
+
+static struct catalog_span span_of_correction(const Weir__CaptionEdit *m)
+{
+    const int64_t old_ms = m->old_text[0] != '\0' ? m->old_start_ms : m->start_ms;
+    const int64_t new_ms = m->text[0] != '\0' ? m->start_ms : m->old_start_ms;
+    return (struct catalog_span){MIN(old_ms, new_ms), MAX(old_ms, new_ms)};
+}
+
+/* A recording gets many of these records, so each must cost only its own rows. False: it is another
+ * record. */
+static bool note_few_cues(struct transcript_feed *f, const Weir__LifecycleRecord *r,
+                          const struct lifecycle_outcome *outcome)
+{
+    struct catalog_span span;
+    if (r->body_case == LIFECYCLE_BODY(RECORDED_SPEECH)) {
+        span = (struct catalog_span){r->recorded_speech->from_ms, r->recorded_speech->to_ms};
+    } else if (r->body_case == LIFECYCLE_BODY(CAPTION_EDIT)) {
+        span = span_of_correction(r->caption_edit);
+    } else {
+        return false;
+    }
+    if (outcome->changed_cues) {
+        note_video(f, outcome->channel, outcome->broadcast, span, false);
+    }
+    return true;
+}
+
 static void on_event(void *feed, const struct view_event *event)
 {
     struct transcript_feed *f = feed;
+    const Weir__LifecycleRecord *r = event->record;
     const struct lifecycle_outcome *outcome = event->outcome;
     struct changed_videos change;
-    if (event->verdict != VERDICT_OK || outcome == NULL || outcome->has_rendition ||
-        f->partitions[event->partition].state == UNCOMPARED) {
+    if (event->verdict != VERDICT_OK || r == NULL || outcome == NULL || outcome->has_rendition ||
+        f->partitions[event->partition].state == UNCOMPARED || note_few_cues(f, r, outcome)) {
         return;
     }
-    if (outcome->changed_cues || outcome->removed) {
-        note_video(f, outcome->channel, outcome->broadcast, !outcome->removed);
+    const bool begins_chapter =
+        r->body_case == LIFECYCLE_BODY(BROADCAST_INFO) && event->detail != 0;
+    if (outcome->removed) {
+        note_whole_video(f, outcome->channel, outcome->broadcast);
+    } else if (outcome->changed_cues || begins_chapter) {
+        note_addition(f, outcome->channel, outcome->broadcast);
     }
-    note_video(f, outcome->channel, outcome->other_with_cues, false);
+    note_whole_video(f, outcome->channel, outcome->other_with_cues);
     if (changed_videos_of(f->views, event, &change) && change.kind != CHANGED_CLIP) {
-        note_video(f, outcome->channel, change.id, false);
+        note_whole_video(f, outcome->channel, change.id);
     }
     for (const struct lifecycle_copy *copy = outcome->copies; copy != NULL; copy = copy->next) {
-        note_video(f, outcome->channel, copy->broadcast, false);
+        note_whole_video(f, outcome->channel, copy->broadcast);
     }
 }
 

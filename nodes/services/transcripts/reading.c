@@ -5,6 +5,7 @@
 
 #include "views/text.h"
 
+#define LAST_NUMBER (CUE_START_MS_MAX / TRANSCRIPT_ROW_MS)
 #define SLICE_ROWS  16
 #define SLICE_BYTES 16384 /* no further row is added */
 
@@ -37,7 +38,7 @@ static void put_row(struct bytes *out, unsigned slot, const struct transcript_ro
     bytes_put_u8(out, '\0');
 }
 
-/* Shortens the range, unless it has reached the track's end. */
+/* Shortens the range, unless it has reached its end or the track's. */
 static int read_captions(struct recording *r, const char *language, struct transcript_range *range)
 {
     const unsigned slot = transcript_slot_of(range->from_key);
@@ -48,6 +49,9 @@ static int read_captions(struct recording *r, const char *language, struct trans
     int rc = captions_track(r, language, &track);
     for (unsigned n = 0; rc == 0 && n < SLICE_ROWS && range->rows.len < SLICE_BYTES; n++) {
         rc = transcript_row_read(&track, number, &row);
+        if (rc == 0 && transcript_key(slot, row.number) >= range->to_key) {
+            rc = WEIR_ENOTFOUND;
+        }
         if (rc == 0) {
             put_row(&range->rows, slot, &row);
             number = row.number + 1;
@@ -60,8 +64,9 @@ static int read_captions(struct recording *r, const char *language, struct trans
     return rc == WEIR_ENOTFOUND ? 0 : rc;
 }
 
-/* The last range also covers the slots of languages that are gone. */
-static int read_range(struct recording *r, const struct catalog_reading *reading,
+/* Also sets reading->next_key. The last range of a whole video also covers the slots of languages
+ * that are gone. */
+static int read_range(struct recording *r, struct catalog_reading *reading,
                       struct transcript_range *range)
 {
     const unsigned slot = transcript_slot_of(reading->next_key);
@@ -72,11 +77,19 @@ static int read_range(struct recording *r, const struct catalog_reading *reading
     }
     range->from_key = reading->next_key;
     range->to_key = slot < languages.n ? transcript_key(slot + 1, 0) : TRANSCRIPT_KEYS_END;
+    reading->next_key = range->to_key;
     if (slot == TRANSCRIPT_CHAPTER_SLOT) {
         rc = transcript_chapters(r, put_chapter, &(struct chapter_rows){.out = &range->rows});
     } else if (slot <= languages.n) {
         range->from_key = MAX(range->from_key, transcript_key(slot, reading->from_number));
+        if (reading->last_number < LAST_NUMBER) {
+            range->to_key = transcript_key(slot, reading->last_number + 1);
+        }
+        const int64_t end_key = range->to_key;
         rc = read_captions(r, languages.tags[slot - 1], range);
+        if (range->to_key < end_key) {
+            reading->next_key = range->to_key;
+        }
     }
     return rc != 0 ? rc : bytes_error(&range->rows);
 }
@@ -93,15 +106,19 @@ static int begin_reading(struct views *views, struct recording *r, struct catalo
     if (!outline.has_text) {
         return WEIR_ENOTFOUND;
     }
-    const int64_t from_ms = outline.slots == v->slots ? v->changed_ms - TRANSCRIPT_REACH_MS : 0;
+    const struct catalog_span span = outline.slots == v->slots ? v->changed : CATALOG_WHOLE_VIDEO;
+    const int64_t from_ms = span.from_ms - TRANSCRIPT_REACH_MS;
+    /* The span of live cues is a guess, so the broadcast's end must read everything again. */
+    const bool is_exact = from_ms <= 0 || r->broadcast.ended_ms != 0;
     v->reading = (struct catalog_reading){
         .is_running = outline.stamp == 0 || outline.stamp != v->stamp,
         .from_number = MAX(from_ms, 0) / TRANSCRIPT_ROW_MS,
-        .stamp = from_ms <= 0 ? outline.stamp : 0,
+        .last_number = span.to_ms / TRANSCRIPT_ROW_MS,
+        .stamp = is_exact ? outline.stamp : 0,
     };
     v->slots = outline.slots;
     v->started_ms = r->broadcast.started_ms;
-    v->is_changed = false;
+    v->is_changed = v->is_urgent = false;
     return 0;
 }
 
@@ -118,8 +135,7 @@ static int continue_reading(struct recording *r, struct catalog_video *v,
         transcript_change_free(c);
         return rc;
     }
-    v->reading.next_key = c->range.to_key;
-    v->reading.is_running = c->range.to_key < TRANSCRIPT_KEYS_END;
+    v->reading.is_running = v->reading.next_key < TRANSCRIPT_KEYS_END;
     v->stamp = v->reading.is_running || v->is_changed ? 0 : v->reading.stamp;
     c->video = (struct transcript_video){.broadcast = v->broadcast, .stamp = v->stamp};
     text_copy(c->video.channel, sizeof(c->video.channel), v->channel->name);
