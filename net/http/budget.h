@@ -31,4 +31,15 @@ bool http_budget_left(const struct http_budget *budget, uint64_t address, uint64
 void http_budget_charge(struct http_budget *budget, uint64_t address, uint64_t took_ns,
                         uint64_t now_ns);
 
+/* Like http_charge, for work that can outlast its client. Otherwise an address could avoid its
+ * budget by closing each connection. It is valid until the server is closed. Zeroed: nobody. */
+struct http_payer {
+    struct http_server *server;
+    uint64_t address;
+};
+struct http_exchange;
+/* `ex` may be NULL. */
+struct http_payer http_payer_of(const struct http_exchange *ex);
+void http_payer_charge(struct http_payer payer, uint64_t took_ns);
+
 #endif

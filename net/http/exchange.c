@@ -168,12 +168,25 @@ uint64_t exchange_address(const struct http_exchange *ex)
     return conn->address;
 }
 
+struct http_payer http_payer_of(const struct http_exchange *ex)
+{
+    if (ex == NULL || ex->conn == NULL || ex->conn->stream == NULL) {
+        return (struct http_payer){0};
+    }
+    return (struct http_payer){ex->conn->server, exchange_address(ex)};
+}
+
+void http_payer_charge(struct http_payer payer, uint64_t took_ns)
+{
+    struct http_server *server = payer.server;
+    if (server != NULL) {
+        http_budget_charge(&server->budget, payer.address, took_ns, env_now_ns(server->env));
+    }
+}
+
 void http_charge(const struct http_exchange *ex, uint64_t took_ns)
 {
-    if (ex->conn != NULL && ex->conn->stream != NULL) {
-        struct http_server *server = ex->conn->server;
-        http_budget_charge(&server->budget, exchange_address(ex), took_ns, env_now_ns(server->env));
-    }
+    http_payer_charge(http_payer_of(ex), took_ns);
 }
 
 /* A program waits as long as it is told. Others, such as crawlers, are told a second. */

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "net/http/budget.h"
 #include "net/json/text.h"
 #include "nodes/api/list.h"
 #include "nodes/homes/homes.h"
@@ -27,6 +28,7 @@ struct step_result {
 
 struct step_calls {
     struct api_request *req;
+    struct http_payer payer; /* for the homes' work, if the client leaves meanwhile */
     Weir__ApiStepRequest request;
     char target[TARGET_MAX];
     enum use use;
@@ -65,6 +67,9 @@ static void note_reply(void *data, uint32_t index, int rc, const void *message)
     result->status = (int)reply->status;
     result->reader = json_reader_of(text, strlen(text), answer);
     api_charge(req, env_now_ns(req->node->env) - reply->work_ns);
+    if (req->ex == NULL) {
+        http_payer_charge(s->payer, reply->work_ns);
+    }
 }
 
 static void note_only_reply(void *data, int rc, const void *reply)
@@ -165,6 +170,7 @@ static struct step_calls *prepare(struct api_request *req, const struct api_home
         return NULL;
     }
     s->req = req;
+    s->payer = http_payer_of(req->ex);
     s->use = use;
     s->answers = api_own_json(req, json_array());
     for (; s->n_results < n; s->n_results++) {

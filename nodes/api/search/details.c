@@ -1,5 +1,6 @@
 #include "nodes/api/search/details.h"
 
+#include "nodes/api/slices.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/services/directory/findable.h"
 #include "nodes/services/transcripts/transcripts.h"
@@ -65,6 +66,9 @@ static int confirm_channel(struct api_request *req, struct passage_finder *finde
     for (size_t i = 0; rc == 0 && i < json_array_size(broadcasts); i++) {
         const char *broadcast = json_string_value(json_array_get(broadcasts, i));
         rc = broadcast != NULL ? confirm_video(req, finder, channel, broadcast, confirmed) : 0;
+        if (!api_yield(req)) {
+            return WEIR_ECLOSED;
+        }
     }
     return rc;
 }

@@ -277,13 +277,19 @@ static void check_partitions(struct api_request *req, struct page *page)
     }
 }
 
+/* Nobody could be charged for a search that begins after its client has left. */
+static bool has_client(struct api_request *req)
+{
+    return api_is_awaited(req) || api_check(req, WEIR_ECLOSED, "search");
+}
+
 static bool fill_page(struct api_request *req, struct page *page)
 {
     do {
         struct search_rights rights;
         check_partitions(req, page);
-        if (!search_ask(req, &page->query, &page->job) ||
-            !search_ask_rights(req, &page->query, page->job.answer, &rights) ||
+        if (!has_client(req) || !search_ask(req, &page->query, &page->job) ||
+            !search_ask_rights(req, &page->query, page->job.answer, &rights) || !has_client(req) ||
             !search_ask_details(req, &page->query, page->job.answer, &page->details)) {
             return false;
         }
@@ -422,7 +428,7 @@ static void serve_page(struct api_request *req, struct page *page)
     if (depends_on_ties(req, page, spreads) && !fetch_follows(req, page)) {
         return;
     }
-    if (find_spoken(req, page) && fill_page(req, page)) {
+    if (has_client(req) && find_spoken(req, page) && fill_page(req, page)) {
         respond(req, page);
     }
 }

@@ -61,14 +61,12 @@ static bool is_ready(const struct api *api)
     return api->search != NULL && !api->stopping && search_worker_ready(api->search->worker);
 }
 
-static void account_for(const struct search_job *job, struct api_request *req)
+static void account_for(const struct search_job *job)
 {
     if (job->status != 0 && job->err.text[0] != '\0' && job->status != WEIR_ECLOSED) {
         log_warn("search_failed", "reason=\"%s\"", job->err.text);
     }
-    if (req->ex != NULL) {
-        http_charge(req->ex, job->took_ns);
-    }
+    http_payer_charge(job->payer, job->took_ns);
 }
 
 /* --- Queries --- */
@@ -76,7 +74,7 @@ static void account_for(const struct search_job *job, struct api_request *req)
 static void on_answer(struct search_job *job)
 {
     struct api_request *req = job->data;
-    account_for(job, req);
+    account_for(job);
     job->answer = api_own_json(req, job->answer);
     bool failed = job->status != 0 && job->status != WEIR_ECLOSED;
     (void)api_check(req, failed ? WEIR_EUNAVAILABLE : job->status, "search");
@@ -116,7 +114,8 @@ bool search_ask(struct api_request *req, struct search_query *query, struct sear
     if (!api_wait(req)) {
         return false;
     }
-    *job = (struct search_job){.data = req, .cb = on_answer, .query = query};
+    *job = (struct search_job){
+        .data = req, .payer = http_payer_of(req->ex), .cb = on_answer, .query = query};
     int rc =
         is_ready(req->api) ? search_worker_ask(req->api->search->worker, job) : WEIR_EUNAVAILABLE;
     if (rc == WEIR_EBUSY) {
@@ -141,7 +140,7 @@ static void on_names(struct search_job *job)
 {
     struct api_request *req = job->data;
     struct search_names *result = container_of(job, struct names_job, job)->result;
-    account_for(job, req);
+    account_for(job);
     result->names = job->answer;
     result->has_failed = job->status != 0;
     api_resume(req);
@@ -177,7 +176,8 @@ bool search_start_names_in_language(struct api_request *req, const char *languag
         return true;
     }
     struct search_job *job = &names->job;
-    *job = (struct search_job){.data = req, .cb = on_names, .limit = SEARCH_NAMES_MAX};
+    *job = (struct search_job){
+        .data = req, .payer = http_payer_of(req->ex), .cb = on_names, .limit = SEARCH_NAMES_MAX};
     names->result = ret_names;
     (void)str_shorten(job->page.language, sizeof(job->page.language), "%s", language);
     (void)str_shorten(job->page.after, sizeof(job->page.after), "%s", after);

@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "base/text/strbuf.h"
+#include "nodes/api/slices.h"
 #include "nodes/homes/homes.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/services/directory/findable.h"
@@ -168,10 +169,10 @@ static void add_newest(struct home_search *s, size_t limit, json_t *videos)
         qsort(s->hits.at, s->hits.n, sizeof(s->hits.at[0]), compare_hits);
     }
     for (size_t i = 0; rc == 0 && i < s->hits.n && json_array_size(videos) <= limit; i++) {
-        if (!fiber_has_time() && !api_sleep(req, 0)) {
+        rc = add_video(s, &s->hits.at[i], videos);
+        if (!api_yield(req)) {
             break;
         }
-        rc = add_video(s, &s->hits.at[i], videos);
     }
     passage_finder_close(&s->finder);
     s->lacks_some |= rc != 0 || s->hits.is_incomplete;

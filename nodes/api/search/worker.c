@@ -250,7 +250,7 @@ int search_worker_new(const struct search_file *file, struct search_worker_event
     w->failed.data = w;
     w->closed.data = w;
     (void)pthread_mutex_init(&w->lock, NULL);
-    int rc = search_thread_start(&w->thread, &work, w, err);
+    int rc = search_thread_start(&w->thread, w->env, &work, w, err);
     if (rc != 0) {
         free(w);
         return rc;

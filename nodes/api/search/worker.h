@@ -6,6 +6,7 @@
 #define NODES_API_SEARCH_WORKER_H
 
 #include "base/env.h"
+#include "net/http/budget.h"
 #include "nodes/api/search/index.h"
 #include "nodes/services/search/thread.h"
 
@@ -52,6 +53,7 @@ struct search_change {
 
 struct search_job {
     void *data;
+    struct http_payer payer; /* the caller's too */
     void (*cb)(struct search_job *job);
     struct search_query *query; /* NULL: the next two count instead */
     struct search_language_page page;

@@ -1,9 +1,11 @@
 #include "nodes/edge/library/library.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/scheduler.h"
 #include "base/system/memory.h"
+#include "net/http/budget.h"
 #include "nodes/edge/edge.h"
 #include "nodes/site/audience/right.h"
 #include "views/text.h"
@@ -16,7 +18,8 @@ struct library {
     struct lru channels;
     struct view_listener lifecycle, accounts;
     struct list searchers; /* the waiters for the index of transcripts */
-    size_t n_waiters;
+    struct list readers;   /* and those for their passages */
+    size_t n_waiters, n_readers;
 };
 
 struct cached_channel {
@@ -31,11 +34,33 @@ struct cached_channel {
 struct waiter {
     struct list link;
     struct library *library;
-    struct endpoint_call call;
-    bool was_protected;               /* the channel */
-    struct transcript_search *search; /* NULL: it waits for its channel's videos */
-    library_hits_cb serve_hits;
+    struct endpoint_call call; /* without `ex`, the client has left during its search */
+    struct http_payer payer;
+    bool was_protected; /* the channel */
+    /* With neither of these two, it waits for its channel's videos. */
+    struct transcript_search *search;
+    struct found_videos *found; /* `work` reads them */
+    struct work work;
+    library_found_cb serve_found;
 };
+
+/* For a waiter's time on the loop. It outlasts the waiter. */
+struct bill {
+    struct env *env;
+    struct http_payer payer;
+    uint64_t began_ns;
+};
+
+static struct bill bill_open(const struct waiter *w)
+{
+    struct env *env = w->library->node->env;
+    return (struct bill){env, w->payer, env_now_ns(env)};
+}
+
+static void bill_charge(const struct bill *bill)
+{
+    http_payer_charge(bill->payer, env_now_ns(bill->env) - bill->began_ns);
+}
 
 /* --- Requests that wait --- */
 
@@ -50,15 +75,25 @@ static void waiter_free(struct waiter *w)
     if (w->search != NULL) {
         transcripts_cancel(w->search);
     }
+    w->library->n_readers -= w->found != NULL;
+    found_videos_free(w->found);
+    work_close(&w->work);
     w->library->n_waiters--;
     list_remove(&w->link);
     free(w);
 }
 
+/* A search that has begun keeps its waiter, so that its time is charged. */
 static void on_abort(void *waiter, struct http_exchange *ex)
 {
+    struct waiter *w = waiter;
     (void)ex;
-    waiter_free(waiter);
+    if (w->search != NULL && !transcripts_withdraw(w->search)) {
+        w->call.ex = NULL;
+        return;
+    }
+    w->search = NULL;
+    waiter_free(w);
 }
 
 static int add_waiter(struct library *library, struct list *waiters,
@@ -73,6 +108,7 @@ static int add_waiter(struct library *library, struct list *waiters,
     }
     *w = (struct waiter){.library = library,
                          .call = *call,
+                         .payer = http_payer_of(call->ex),
                          .was_protected = watch_is_protected(library->node->views, call->name)};
     library->n_waiters++;
     list_push_back(waiters, &w->link);
@@ -107,7 +143,12 @@ static void fail_waiters(struct list *waiters)
 {
     LIST_FOREACH_SAFE(it, next, waiters)
     {
-        edge_fail(take_waiter(it).ex, WEIR_EUNAVAILABLE, "videos");
+        struct waiter *w = list_entry(it, struct waiter, link);
+        if (w->call.ex != NULL) {
+            edge_fail(take_waiter(it).ex, WEIR_EUNAVAILABLE, "videos");
+        } else {
+            waiter_free(w);
+        }
     }
 }
 
@@ -126,10 +167,12 @@ static bool release_waiter(struct waiter *w, struct endpoint_call *ret_call)
 
 static void serve_waiter(struct waiter *w)
 {
+    const struct bill bill = bill_open(w);
     struct endpoint_call call;
     if (release_waiter(w, &call)) {
         call.endpoint->serve(&call);
     }
+    bill_charge(&bill);
 }
 
 /* --- Channels --- */
@@ -239,21 +282,96 @@ const struct video_index *library_index(struct library *library, const struct en
 
 /* --- Chapters and captions --- */
 
+static void on_reading_slice(struct work *work);
+
+/* After success, the waiter owns `found`. */
+static int begin_reading(struct library *library, const struct endpoint_call *call,
+                         struct found_videos *found, library_found_cb serve)
+{
+    struct waiter *w = NULL;
+    if (library->n_readers == LIBRARY_READERS_MAX) {
+        return WEIR_EUNAVAILABLE;
+    }
+    int rc = add_waiter(library, &library->readers, call, &w);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = work_init(library->node->env, &w->work);
+    if (rc != 0) {
+        (void)take_waiter(&w->link);
+        return rc;
+    }
+    library->n_readers++;
+    w->found = found;
+    w->serve_found = serve;
+    w->work.data = w;
+    work_start(&w->work, 0, on_reading_slice);
+    return 0;
+}
+
+/* Owns `found`, which is NULL without memory. */
+static void serve_or_read(struct library *library, const struct endpoint_call *call,
+                          struct found_videos *found, library_found_cb serve)
+{
+    if (found != NULL && serve(call, found)) {
+        found_videos_free(found);
+        return;
+    }
+    const int rc = found != NULL ? begin_reading(library, call, found, serve) : WEIR_ENOMEM;
+    if (rc != 0) {
+        found_videos_free(found);
+        edge_fail(call->ex, rc, "videos");
+    }
+}
+
+/* The same for a request that has waited. */
+static void resume_search(struct waiter *w, struct found_videos *found)
+{
+    struct library *library = w->library;
+    const library_found_cb serve = w->serve_found;
+    struct endpoint_call call;
+    if (release_waiter(w, &call)) {
+        serve_or_read(library, &call, found, serve);
+    } else {
+        found_videos_free(found);
+    }
+}
+
+static void on_reading_slice(struct work *work)
+{
+    struct waiter *w = work->data;
+    const struct bill bill = bill_open(w);
+    struct found_videos *found = w->found;
+    do {
+        found_videos_read_next(found);
+    } while (found_videos_have_unread(found) && work_has_time(work));
+    if (found_videos_have_unread(found)) {
+        work_start(work, 0, on_reading_slice);
+    } else {
+        w->found = NULL;
+        w->library->n_readers--;
+        resume_search(w, found);
+    }
+    bill_charge(&bill);
+}
+
 static void on_hits(void *waiter, struct transcript_hits *hits, uint64_t took_ns)
 {
     struct waiter *w = waiter;
-    const library_hits_cb serve = w->serve_hits;
-    struct endpoint_call call;
+    const struct bill bill = bill_open(w);
     w->search = NULL;
-    http_charge(w->call.ex, took_ns);
-    if (release_waiter(w, &call)) {
-        serve(&call, hits);
+    http_payer_charge(w->payer, took_ns);
+    if (w->call.ex == NULL) {
+        free(hits->at);
+        waiter_free(w);
+        return;
     }
-    free(hits->at);
+    resume_search(w, found_videos_new(w->library->node, &w->call, hits));
+    bill_charge(&bill);
 }
 
 static int begin_search(struct library *library, const struct endpoint_call *call,
-                        library_hits_cb serve)
+                        library_found_cb serve)
 {
     struct transcript_query query = {.time_ns = SEARCH_NS, .n_channels = 1};
     struct waiter *w = NULL;
@@ -263,7 +381,7 @@ static int begin_search(struct library *library, const struct endpoint_call *cal
     }
     text_copy(query.text, sizeof(query.text), http_query(call->ex, "q"));
     text_copy(query.channels[0], sizeof(query.channels[0]), call->name);
-    w->serve_hits = serve;
+    w->serve_found = serve;
     rc = transcripts_search(library->node->transcripts, &query, on_hits, w, &w->search);
     if (rc != 0) {
         (void)take_waiter(&w->link);
@@ -272,10 +390,11 @@ static int begin_search(struct library *library, const struct endpoint_call *cal
 }
 
 void library_search(struct library *library, const struct endpoint_call *call,
-                    library_hits_cb serve)
+                    library_found_cb serve)
 {
     if (library->node->transcripts == NULL || begin_search(library, call, serve) != 0) {
-        serve(call, &(struct transcript_hits){.is_incomplete = true});
+        const struct transcript_hits none = {.is_incomplete = true};
+        serve_or_read(library, call, found_videos_new(library->node, call, &none), serve);
     }
 }
 
@@ -295,11 +414,24 @@ static void note(struct library *library, const char *channel, const struct view
     }
 }
 
+static void tell_readers(struct library *library, const char *channel,
+                         const struct view_event *event)
+{
+    LIST_FOREACH(it, &library->readers)
+    {
+        const struct waiter *w = list_entry(it, struct waiter, link);
+        if (channel != NULL && strcmp(w->call.name, channel) == 0) {
+            found_videos_note_lifecycle(w->found, event);
+        }
+    }
+}
+
 static void on_lifecycle(void *library, const struct view_event *event)
 {
     const struct lifecycle_outcome *outcome = event->outcome;
     if (event->verdict == VERDICT_OK) {
         note(library, outcome->channel, event, video_index_note_lifecycle);
+        tell_readers(library, outcome->channel, event);
     }
 }
 
@@ -319,6 +451,7 @@ int library_new(const struct node *node, struct library **ret_library)
     }
     library->node = node;
     list_init(&library->searchers);
+    list_init(&library->readers);
     lru_init(&library->channels, &channels_kind, LRU_UNLIMITED, memory_fit(LIBRARY_BYTES_MAX));
     library->lifecycle = (struct view_listener){.data = library, .event = on_lifecycle};
     library->accounts = (struct view_listener){.data = library, .event = on_account};
@@ -336,6 +469,7 @@ void library_free(struct library *library)
     views_unlisten(&library->lifecycle);
     views_unlisten(&library->accounts);
     fail_waiters(&library->searchers);
+    fail_waiters(&library->readers);
     lru_clear(&library->channels);
     free(library);
 }

@@ -4,12 +4,13 @@
 #ifndef NODES_EDGE_LIBRARY_LIBRARY_H
 #define NODES_EDGE_LIBRARY_LIBRARY_H
 
+#include "nodes/edge/library/found.h"
 #include "nodes/edge/library/index.h"
 #include "nodes/runtime/endpoint.h"
-#include "nodes/services/transcripts/transcripts.h"
 
 #define LIBRARY_BYTES_MAX   (64U << 20)
 #define LIBRARY_WAITERS_MAX 4096
+#define LIBRARY_READERS_MAX 128 /* of those, for passages; each keeps all its hits */
 
 struct library;
 /* WEIR_ENOMEM. */
@@ -21,9 +22,11 @@ void library_free(struct library *library); /* may be NULL */
 const struct video_index *library_index(struct library *library, const struct endpoint_call *call);
 
 /* Searches the chapters and captions of the channel NAME for `q`. Then it calls `serve`, unless the
- * request has ended. That borrows the hits, of which there are none if the index can't be asked. */
-typedef void (*library_hits_cb)(const struct endpoint_call *call, struct transcript_hits *hits);
+ * request has ended. That borrows `found`, which is empty if the index can't be asked. It returns
+ * false, without a response, if its questions have left something unread. It is then called again
+ * after the reading. */
+typedef bool (*library_found_cb)(const struct endpoint_call *call, struct found_videos *found);
 void library_search(struct library *library, const struct endpoint_call *call,
-                    library_hits_cb serve);
+                    library_found_cb serve);
 
 #endif

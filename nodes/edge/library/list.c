@@ -204,6 +204,21 @@ static int select_videos(struct selection *s, const struct endpoint_call *call)
     return rc;
 }
 
+/* False: the selection or its page needs texts that are unread. */
+static bool has_all_texts(struct selection *s)
+{
+    if (s->found == NULL) {
+        return true;
+    }
+    for (size_t i = 0; i < s->ranking.n; i++) {
+        const uint64_t id = s->ranking.page[i].video->id;
+        if (list_reader_sees(&s->visitor.reader, id)) {
+            found_videos_need_passages(s->found, id);
+        }
+    }
+    return !found_videos_have_unread(s->found);
+}
+
 /* --- The answer --- */
 
 /* NULL: the visitor knows of no stream. Uploads and reruns are none. */
@@ -252,44 +267,33 @@ static json_t *answer_json(struct selection *s)
     if (!json_is_null(last_live)) {
         answer = json_with_field(answer, "last_live_ms", last_live);
     }
-    if (s->found != NULL && s->found->is_incomplete) {
+    if (s->found != NULL && found_videos_are_incomplete(s->found)) {
         answer = json_with_field(answer, "incomplete", json_true());
     }
     return list_reader_mark(&s->visitor.reader, answer);
 }
 
-/* `found` may be NULL. */
-static void serve_list(const struct endpoint_call *call, struct found_videos *found)
+/* A library_found_cb, whose `found` may be NULL. */
+static bool serve_list(const struct endpoint_call *call, struct found_videos *found)
 {
     struct selection s = {.found = found};
     if (!visitor_open(call, &s.visitor)) {
-        return;
+        return true;
     }
     const size_t most = found != NULL ? TRANSCRIPTS_PAGE_MAX : RANKING_PAGE_MAX;
     if (!ranking_init(&s.ranking, endpoint_limit(call, most), http_query(call->ex, "after"))) {
         edge_error(call->ex, 400, "after: `next` of the page before was expected\n");
-        return;
+        return true;
     }
     const int rc = select_videos(&s, call);
+    const bool responds = rc != 0 || has_all_texts(&s);
     if (rc != 0) {
         edge_fail(call->ex, rc, "videos");
-    } else {
+    } else if (responds) {
         edge_answer_json(call->ex, answer_json(&s));
     }
     free(s.running);
-}
-
-static void serve_with_hits(const struct endpoint_call *call, struct transcript_hits *hits)
-{
-    const struct edge *e = call->role;
-    struct found_videos found;
-    const int rc = found_videos_open(&found, e->node, call, hits);
-    if (rc != 0) {
-        edge_fail(call->ex, rc, "videos");
-    } else {
-        serve_list(call, &found);
-    }
-    found_videos_close(&found);
+    return responds;
 }
 
 void library_list_serve(const struct endpoint_call *call)
@@ -300,11 +304,11 @@ void library_list_serve(const struct endpoint_call *call)
         return;
     }
     if (query == NULL || query[0] == '\0' || endpoint_number(call, "passages", 0) == 0) {
-        serve_list(call, NULL);
+        (void)serve_list(call, NULL);
         return;
     }
     http_keep_private(call->ex);                   /* a cache could show words after their cut */
     if (library_index(e->library, call) != NULL) { /* else the hits would wait, and age */
-        library_search(e->library, call, serve_with_hits);
+        library_search(e->library, call, serve_list);
     }
 }

@@ -161,7 +161,19 @@ int transcripts_search(struct transcripts *t, const struct transcript_query *que
     return 0;
 }
 
+bool transcripts_withdraw(struct transcript_search *search)
+{
+    if (!transcript_worker_withdraw(transcript_feed_worker(search->transcripts->feed),
+                                    &search->job)) {
+        return false;
+    }
+    free(search);
+    return true;
+}
+
 void transcripts_cancel(struct transcript_search *search)
 {
-    search->cb = NULL;
+    if (!transcripts_withdraw(search)) {
+        search->cb = NULL;
+    }
 }

@@ -26,14 +26,16 @@ bool transcripts_choose_channels(const struct transcripts *t, struct transcript_
 /* False: this node may not know all channels with rows in that partition of `lifecycle`. */
 bool transcripts_know_channels(struct transcripts *t, uint32_t partition);
 
-/* The callee frees hits->at. `is_certain` of a hit holds until the callback returns, and
+/* The callee frees hits->at. `is_certain` of a hit holds until its video's next event, and
  * `is_incomplete` is also set while the index lags or is missing. */
 typedef void (*transcripts_cb)(void *data, struct transcript_hits *hits, uint64_t took_ns);
 struct transcript_search;
 /* Copies the query. WEIR_ENOMEM, WEIR_EBUSY: cb does not run. */
 int transcripts_search(struct transcripts *t, const struct transcript_query *query,
                        transcripts_cb cb, void *data, struct transcript_search **ret_search);
-/* Its callback then does not run. A search must be answered or cancelled before the stop. */
+/* True: it had not begun, and has ended without its callback. False: nothing has changed. */
+bool transcripts_withdraw(struct transcript_search *search);
+/* Its callback then does not run. A search must have ended or be cancelled before the stop. */
 void transcripts_cancel(struct transcript_search *search);
 
 #endif

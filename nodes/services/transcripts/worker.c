@@ -204,7 +204,7 @@ int transcript_worker_new(const struct search_file *file, struct transcript_work
     w->opened.data = w;
     w->failed.data = w;
     w->closed.data = w;
-    const int rc = search_thread_start(&w->thread, &work, w, err);
+    const int rc = search_thread_start(&w->thread, file->env, &work, w, err);
     if (rc != 0) {
         free(w);
         return rc;
@@ -228,6 +228,11 @@ int transcript_worker_ask(struct transcript_worker *w, struct transcript_job *jo
 {
     job->post.data = job;
     return search_thread_ask(&w->thread, &job->link);
+}
+
+bool transcript_worker_withdraw(struct transcript_worker *w, struct transcript_job *job)
+{
+    return search_thread_withdraw(&w->thread, &job->link);
 }
 
 static void on_closed(struct env_post *post)

@@ -59,6 +59,8 @@ uint64_t transcript_worker_change(struct transcript_worker *worker,
                                   struct transcript_change *change);
 /* WEIR_EBUSY: cb does not run. */
 int transcript_worker_ask(struct transcript_worker *worker, struct transcript_job *job);
+/* True: it had not begun, and cb does not run. */
+bool transcript_worker_withdraw(struct transcript_worker *worker, struct transcript_job *job);
 /* Ends the thread, after it has stored the waiting changes. Waiting jobs get WEIR_ECLOSED. `cb`
  * runs after all of them, and no event does. */
 void transcript_worker_free(struct transcript_worker *worker, void (*cb)(void *data), void *data);

@@ -30,7 +30,8 @@ target_link_options(test_edge_captions PRIVATE -Wl,--wrap=captions_between)
 edge_test(edge_library library/test_library.c)
 edge_test(edge_passages library/test_passages.c)
 target_link_options(test_edge_passages PRIVATE
-  -Wl,--wrap=transcript_worker_changes,--wrap=transcript_worker_change)
+  -Wl,--wrap=transcript_worker_changes,--wrap=transcript_worker_change
+  -Wl,--wrap=transcript_index_find,--wrap=passages_of_video,--wrap=http_budget_charge)
 edge_test(edge_streams listings/test_streams.c)
 edge_test(edge_directory listings/test_directory.c)
 weir_test(live_set SOURCES listings/test_live_set.c DEPS nodes/shared views base)

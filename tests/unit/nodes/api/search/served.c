@@ -17,6 +17,8 @@
 #include "base/system/files.h"
 #include "failing.h"
 #include "nodes/api/search/index.h"
+#include "nodes/homes/homes.h"
+#include "nodes/runtime/calls/calls.h"
 #include "nodes/runtime/role.h"
 #include "nodes/services/directory/priv.h"
 #include "proto/accounts.pb-c.h"
@@ -29,6 +31,7 @@ struct node node;
 struct config config;
 struct lifecycle_feed f;
 uint32_t n_account_partitions = 1;
+bool has_calls;
 static void *role;
 
 /* --- Requests --- */
@@ -89,6 +92,10 @@ void start_node(void)
     assert_int_equal(transfers_new(node.env, &node.transfers, NULL), 0);
     assert_int_equal(http_server_new(node.env, "127.0.0.1", 0, &node.http, NULL), 0);
     assert_int_equal(http_client_new(node.env, &node.http_client, NULL), 0);
+    if (has_calls) {
+        node.homes = homes_new_detached(node.env, &config, node.self);
+        assert_int_equal(calls_start(&node, NULL), 0);
+    }
     assert_int_equal(directory_start(&node, &(void *){NULL}, NULL), 0);
     assert_int_equal(role_api.start(&node, &role, NULL), 0);
 }
@@ -96,10 +103,16 @@ void start_node(void)
 void stop_node(void)
 {
     bool done = false;
+    if (has_calls) {
+        calls_drain(&node);
+    }
     role_api.stop(role, set_flag, &done);
     RUN_UNTIL(done);
     done = false;
     directory_stop(&node);
+    calls_stop(&node);
+    homes_free(node.homes);
+    node.homes = NULL;
     transfers_free(node.transfers, set_flag, &done);
     RUN_UNTIL(done);
     http_client_free(node.http_client);

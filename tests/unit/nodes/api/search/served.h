@@ -19,6 +19,7 @@ extern struct config config;
 extern struct lifecycle_feed f;
 extern struct answer answer;
 extern uint32_t n_account_partitions; /* for the next setup; 1 at first */
+extern bool has_calls;                /* for the next setup: the node can ask itself as a home */
 
 void get_start(const char *path);
 int get(const char *path);

@@ -6,13 +6,17 @@
 
 #include <cmocka.h>
 #include <jansson.h>
+#include <semaphore.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "../edge_node.h"
+#include "base/scheduler.h"
 #include "base/text/strbuf.h"
+#include "net/http/budget.h"
 #include "nodes/services/transcripts/transcripts.h"
 #include "nodes/services/transcripts/worker.h"
 #include "proto/messages.h"
@@ -45,6 +49,22 @@ uint64_t __wrap_transcript_worker_change(struct transcript_worker *worker,
     return __real_transcript_worker_change(worker, change);
 }
 
+static atomic_uint n_searches;
+static atomic_bool holds_search; /* the next one */
+static sem_t may_search;
+
+__typeof__(transcript_index_find) __real_transcript_index_find, __wrap_transcript_index_find;
+int __wrap_transcript_index_find(struct transcript_index *index,
+                                 const struct transcript_query *query, struct transcript_hits *hits,
+                                 struct error *err)
+{
+    n_searches++;
+    if (atomic_exchange(&holds_search, false)) {
+        (void)sem_wait(&may_search);
+    }
+    return __real_transcript_index_find(index, query, hits, err);
+}
+
 static void start_index(void)
 {
     n_bytes_given = 0;
@@ -58,7 +78,38 @@ static void stop_index(void)
     run_until(&done);
 }
 
+/* --- The work on the loop --- */
+
+static bool are_passages_slow; /* those of a video take a whole turn */
+static bool has_read, was_charged;
+static unsigned n_read;
+static uint64_t charged_ns;
+
+__typeof__(passages_of_video) __real_passages_of_video, __wrap_passages_of_video;
+int __wrap_passages_of_video(struct passage_finder *finder, struct views *views,
+                             const char *channel, const struct transcript_hit *hit,
+                             json_t **ret_passages)
+{
+    n_read++;
+    has_read = true;
+    if (are_passages_slow) {
+        (void)usleep(2 * SCHEDULER_TURN_NS / 1000);
+    }
+    return __real_passages_of_video(finder, views, channel, hit, ret_passages);
+}
+
+__typeof__(http_budget_charge) __wrap_http_budget_charge;
+void __wrap_http_budget_charge(struct http_budget *budget, uint64_t address, uint64_t took_ns,
+                               uint64_t now_ns)
+{
+    (void)budget, (void)address, (void)now_ns;
+    was_charged = true;
+    charged_ns += took_ns;
+}
+
 /* --- Records --- */
+
+static uint64_t video_id; /* that gets the texts */
 
 static void go_live(uint64_t id, unsigned n_segments)
 {
@@ -76,7 +127,7 @@ static void put_track(const char *language, const struct cue *cues)
     for (; cues->text != NULL; cues++) {
         cue_put(&list, cues);
     }
-    m.broadcast_id = FEED_BROADCAST;
+    m.broadcast_id = video_id;
     m.language = message_text(language);
     m.cues = (ProtobufCBinaryData){list.len, list.data};
     OK(feed_message(&f, &m.base));
@@ -84,19 +135,20 @@ static void put_track(const char *language, const struct cue *cues)
 }
 #define TRACK(language, ...) put_track(language, (const struct cue[]){__VA_ARGS__, {0}})
 
+/* `at_a_minute` may be NULL. */
 static void put_chapters(const char *first, const char *at_a_minute)
 {
     Weir__RecordingEdit m = WEIR__RECORDING_EDIT__INIT;
     Weir__RecordingDetails details = WEIR__RECORDING_DETAILS__INIT;
     Weir__Chapter chapters[] = {WEIR__CHAPTER__INIT, WEIR__CHAPTER__INIT};
     chapters[0].title = message_text(first);
-    chapters[1].title = message_text(at_a_minute);
+    chapters[1].title = message_text(at_a_minute != NULL ? at_a_minute : "");
     chapters[1].at_ms = 60000;
-    m.broadcast_id = FEED_BROADCAST;
+    m.broadcast_id = video_id;
     m.which = DETAIL_CHAPTERS;
     m.details = &details;
     m.chapters = (Weir__Chapter *[]){&chapters[0], &chapters[1]};
-    m.n_chapters = 2;
+    m.n_chapters = at_a_minute != NULL ? 2 : 1;
     OK(feed_message(&f, &m.base));
 }
 
@@ -110,6 +162,65 @@ static void say(const char *text, int64_t at_ms)
     OK(feed_message(&f, &m.base));
 }
 
+static void set_title(const char *title)
+{
+    Weir__BroadcastInfo m = WEIR__BROADCAST_INFO__INIT;
+    m.broadcast_id = video_id;
+    m.title = message_text(title);
+    OK(feed_message(&f, &m.base));
+}
+
+/* Returns the epoch of the task. */
+static int64_t begin_transcription(void)
+{
+    Weir__TranscriptionRequest m = WEIR__TRANSCRIPTION_REQUEST__INIT;
+    m.broadcasts = &video_id;
+    m.n_broadcasts = 1;
+    m.language = message_text("en");
+    OK(feed_message(&f, &m.base));
+    const int64_t epoch = f.next;
+    OK(feed_task(&f, TASK_TRANSCRIBE, TASK_CLAIM, 0));
+    return epoch;
+}
+
+static void recognise(int64_t epoch, int64_t minute, const char *text)
+{
+    Weir__RecordedSpeech m = WEIR__RECORDED_SPEECH__INIT;
+    struct bytes list;
+    m.broadcast_id = video_id;
+    m.epoch = epoch;
+    m.from_ms = minute * 60000;
+    m.to_ms = m.from_ms + 30000;
+    bytes_init(&list, 256);
+    cue_put(&list, &(struct cue){m.from_ms, m.from_ms + 1000, text});
+    m.cues = (ProtobufCBinaryData){list.len, list.data};
+    OK(feed_message(&f, &m.base));
+    bytes_close(&list);
+}
+
+static void correct(struct cue old, struct cue cue)
+{
+    Weir__CaptionEdit m = WEIR__CAPTION_EDIT__INIT;
+    m.broadcast_id = video_id;
+    m.language = message_text("en");
+    m.old_start_ms = old.start_ms;
+    m.old_text = message_text(old.text);
+    m.start_ms = cue.start_ms;
+    m.end_ms = cue.end_ms;
+    m.text = message_text(cue.text);
+    OK(feed_message(&f, &m.base));
+}
+
+/* Further recordings, with the ids from 1 on. */
+static void add_videos(unsigned n, const char *text)
+{
+    for (video_id = 1; video_id <= n; video_id++) {
+        go_live(video_id, 2);
+        OK(feed_end(&f, f.session));
+        TRACK("en", {1000, 2000, text});
+    }
+}
+
 static int setup(void **state)
 {
     (void)edge_setup(state);
@@ -117,7 +228,9 @@ static int setup(void **state)
     feed_rules(&f, VIEW_RULES_16);
     go_live(FEED_BROADCAST, 60);
     OK(feed_end(&f, f.session));
-    is_held_back = false;
+    is_held_back = are_passages_slow = false;
+    video_id = FEED_BROADCAST;
+    assert_int_equal(sem_init(&may_search, 0, 0), 0);
     start_index();
     return 0;
 }
@@ -256,6 +369,143 @@ static void live_cue__is_found_during_its_broadcast_and_after_it(void **state)
     FINDS("goodbye", "1 en@7000 Goodbye;");
 }
 
+static void live_chapter__is_found_without_a_cue(void **state)
+{
+    (void)state;
+    video_id = 2;
+    go_live(video_id, 1);
+    set_title("Opening");
+    feed_segments(&f, 0, 1, 4);
+    FINDS("budget", "0");
+    set_title("Budget");
+    while (strcmp(settled("budget"), "0") == 0) {}
+    FINDS("budget", "1 @10000 Budget;");
+}
+
+static void only_chapter__counts_if_a_person_wrote_it(void **state)
+{
+    (void)state;
+    put_chapters("Budget", NULL);
+    FINDS("budget", "1 @0 Budget;");
+    video_id = 2;
+    go_live(video_id, 1);
+    set_title("Regretted");
+    OK(feed_end(&f, f.session));
+    set_title("Renamed");
+    FINDS("regretted", "0");
+}
+
+static void recognised_piece__costs_only_the_rows_around_it(void **state)
+{
+    enum { N_PIECES = 60, ROW_BYTES = 13 };
+    (void)state;
+    const int64_t epoch = begin_transcription();
+    for (int64_t i = 0; i < N_PIECES; i++) {
+        const int64_t minute = i % 2 == 0 ? i / 2 : N_PIECES - 1 - (i / 2); /* from both ends */
+        char word[16], expected[64];
+        (void)snprintf(word, sizeof(word), "item%03d", (int)minute);
+        (void)snprintf(expected, sizeof(expected), "1 en@%d %s;", (int)minute * 60000, word);
+        n_bytes_given = 0;
+        recognise(epoch, minute, word);
+        FINDS(word, expected);
+        assert_in_range(n_bytes_given, ROW_BYTES, 4 * ROW_BYTES);
+    }
+    FINDS("item", "1 en@0 item000; en@60000 item001; en@120000 item002;");
+    FINDS("item059", "1 en@3540000 item059;");
+
+    n_bytes_given = 0;
+    correct((struct cue){1800000, 0, "item030"}, (struct cue){.text = ""});
+    correct((struct cue){1860000, 0, "item031"}, (struct cue){.text = ""});
+    FINDS("item030", "0");
+    assert_in_range(n_bytes_given, 0, 8 * ROW_BYTES);
+    correct((struct cue){2400000, 0, "item040"}, (struct cue){5000, 6000, "moved"});
+    FINDS("item040", "0");
+    FINDS("moved", "1 en@5000 moved;");
+
+    stop_index();
+    start_index();
+    FINDS("item041", "1 en@2460000 item041;");
+    assert_int_equal(n_bytes_given, 0);
+}
+
+static void abandoned_search__is_dropped_or_charged(void **state)
+{
+    static struct reply running, waiting;
+    (void)state;
+    TRACK("en", {1000, 2000, "budget"});
+    FINDS("budget", "1 en@1000 budget;");
+    n_searches = 0;
+    holds_search = true;
+    request(&running, "GET", LIST "passages=1&q=budget", "", NULL);
+    while (holds_search) {
+        settle();
+    }
+    request(&waiting, "GET", LIST "passages=1&q=budget", "", NULL);
+    settle();
+    settle();
+    http_call_cancel(running.call);
+    http_call_cancel(waiting.call);
+    settle();
+    settle();
+    was_charged = false;
+    assert_int_equal(sem_post(&may_search), 0);
+    run_until(&was_charged);
+    assert_string_equal(search("budget"), "1 en@1000 budget;");
+    assert_int_equal(n_searches, 2);
+}
+
+#define N_VIDEOS 6
+
+/* Returns when the first of several slow videos is read. */
+static void begin_slow_search(struct reply *reply)
+{
+    add_videos(N_VIDEOS, "secret");
+    FINDS("secret", "6 en@1000 secret;");
+    are_passages_slow = true;
+    has_read = false;
+    n_read = 0;
+    charged_ns = 0;
+    request(reply, "GET", LIST "passages=1&q=secret", "", NULL);
+    run_until(&has_read);
+    assert_in_range(n_read, 1, N_VIDEOS - 1);
+}
+
+static void passages__are_read_in_slices_and_charged(void **state)
+{
+    static struct reply reply;
+    (void)state;
+    begin_slow_search(&reply);
+    run_until(&reply.done);
+    assert_int_equal(count_of(reply.text, "\"text\":\"secret\""), N_VIDEOS);
+    assert_int_equal(n_read, N_VIDEOS);
+    assert_true(charged_ns >= UINT64_C(2) * N_VIDEOS * SCHEDULER_TURN_NS);
+}
+
+static void text_that_goes_between_slices__is_not_shown(void **state)
+{
+    static struct reply reply;
+    (void)state;
+    begin_slow_search(&reply);
+    for (video_id = 1; video_id <= N_VIDEOS; video_id++) {
+        TRACK("en", {1000, 2000, "other"});
+    }
+    run_until(&reply.done);
+    assert_has(reply.text, "\"total\":0");
+    assert_false(has(reply.text, "secret"));
+}
+
+static void reading__ends_with_its_client_or_the_node(void **state)
+{
+    static struct reply reply;
+    (void)state;
+    begin_slow_search(&reply);
+    http_call_cancel(reply.call);
+    settle();
+    has_read = false;
+    request(&reply, "GET", LIST "passages=1&q=secret", "", NULL);
+    run_until(&has_read);
+}
+
 static void restart__reads_only_what_has_changed(void **state)
 {
     (void)state;
@@ -304,6 +554,13 @@ int main(void)
         TEST(lagging_index__reveals_nothing_that_is_gone),
         TEST(removed_language__takes_its_rows_along),
         TEST(live_cue__is_found_during_its_broadcast_and_after_it),
+        TEST(live_chapter__is_found_without_a_cue),
+        TEST(only_chapter__counts_if_a_person_wrote_it),
+        TEST(recognised_piece__costs_only_the_rows_around_it),
+        TEST(abandoned_search__is_dropped_or_charged),
+        TEST(passages__are_read_in_slices_and_charged),
+        TEST(text_that_goes_between_slices__is_not_shown),
+        TEST(reading__ends_with_its_client_or_the_node),
         TEST(restart__reads_only_what_has_changed),
         TEST(damaged_file__is_built_again),
     };
