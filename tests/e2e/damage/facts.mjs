@@ -72,6 +72,14 @@ async function isWholeRecording(node, broadcast) {
   return true;
 }
 
+/** The passages with a word of the captions, once the index is complete. */
+function passagesOf(node) {
+  return json(node, '/api/channels/ada/broadcasts?passages=1&q=speech', (list) => {
+    assert.ok(!list.incomplete, 'the search is incomplete');
+    return list.broadcasts.flatMap(({ passages }) => passages.map(({ text }) => text));
+  });
+}
+
 export const GRANT = { user: 'ben', channel: 'ada', tier: 1, months: 1 };
 
 /** `scene` has the tokens and paths that site.mjs has made. */
@@ -93,6 +101,7 @@ function factsOfSite(scene) {
     'ledger key': (node) => json(node, '/api/admin/subs', (sub) => sub.duplicate, grantAgain),
     chat: chatHistory,
     broadcasts: (node) => json(node, '/api/channels/ada/broadcasts', ids),
+    'broadcasts found': passagesOf,
     ...each('video', scene.video, media),
     ...each('deleted video', scene.deletedVideo, isServed),
     ...each('live video', scene.liveVideo ?? [], media),

@@ -104,7 +104,8 @@ export const KINDS = [
   ofViews('LOCK', /^views\/LOCK$/),
   ofViews('LOG', /^views\/LOG(\.old\.\d+)?$/),
   ofViews('cluster id', /^views\/cluster-\w+$/),
-  ofViews('search index', /^views\/(search|transcripts)\.db(-wal)?$/),
+  ofViews('search index', /^views\/search\.db(-wal)?$/),
+  ofViews('transcript index', /^views\/transcripts\.db(-wal)?$/),
 
   file('store/', /^store\/$/, { holds: VIDEO }),
   { name: 'folder of a broadcast', path: /^store\/\w+\/\w+\/$/, holds: VIDEO },

@@ -142,6 +142,13 @@ class Story {
     await until('a position', async () => (await this.ben.api('PUT', path, body)).ok);
   }
 
+  /** Each language has its own rows in the index, so an older copy of that lacks the later one. */
+  async caption(text, language) {
+    const path = `/broadcasts/${this.kept.broadcast}/captions/${language}`;
+    const file = Buffer.from(`WEBVTT\n\n00:01.000 --> 00:02.000\n${text}\n`);
+    await until('the captions', async () => (await this.ada.ask('PUT', path, file)).status === 200);
+  }
+
   /** The paths of a recording's playlist and files. */
   async filesOf({ broadcast, playlist, of }) {
     const list = String(await bytesOf(this.node, of('source')));
@@ -161,6 +168,7 @@ class Story {
     this.kept = await this.ada.record(4);
     this.unwanted = await this.ada.record(4);
     await this.watch(60_000);
+    await this.caption('early speech', 'de');
 
     await this.createTopic('drafts');
     await this.createTopic('orders', { 'segment.bytes': 1 << 20 });
@@ -197,6 +205,7 @@ class Story {
     });
     await cluster.admin('DELETE', '/api/admin/users/gone', {});
     await this.watch(120_000);
+    await this.caption('late speech', 'en');
     const avatar = () => this.ada.ask('PUT', '/artwork/avatar', picture(1));
     await until('the picture', async () => (await avatar()).status === 200);
     scene.picture = '/api/channels/ada/artwork/avatar';
@@ -284,6 +293,7 @@ function assertTellsStory(answers, scene) {
     'watch positions': [120_000],
     'ledger key': true,
     chat: ['early words', '', 'late words'],
+    'broadcasts found': ['early speech', 'late speech'],
     'deleted video 2': false,
     'orders repeated': scene.lastBatchOffset,
     'group offset': 140,

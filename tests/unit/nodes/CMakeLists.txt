@@ -110,3 +110,8 @@ weir_test(first_names SOURCES runtime/test_first_names.c DEPS nodes/shared views
 weir_test(json_build SOURCES runtime/test_json_build.c DEPS nodes/shared net base PKGS jansson)
 weir_test(transcript_index SOURCES services/transcripts/test_transcript_index.c
   DEPS nodes/shared views clients/log proto log base PKGS libuv sqlite3)
+weir_fuzz(transcript_file SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/search/transcript_file.c
+  ${CMAKE_SOURCE_DIR}/tests/fuzz/search/stored.c
+  DEPS nodes/shared views clients/log proto log base)
+weir_test(search_thread SOURCES services/test_search_thread.c
+  DEPS nodes/shared base LIBS -Wl,--wrap=env_now_ns)

@@ -4,6 +4,7 @@ foreach(name search_index search_file search_golden search_pages)
     PKGS jansson libuv sqlite3)
 endforeach()
 weir_fuzz(search_file SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/search/search_file.c
+  ${CMAKE_SOURCE_DIR}/tests/fuzz/search/stored.c
   DEPS nodes/api nodes/shared views net store media clients/log proto log config base)
 weir_test(search_away SOURCES test_search_away.c
   DEPS nodes/api nodes/shared nodes/homes views net store media clients/log proto log config base
@@ -18,6 +19,12 @@ foreach(name search search_resume)
     PKGS jansson libuv sqlite3
     LIBS ${failing_wraps})
 endforeach()
+weir_test(search_work
+  SOURCES test_search_work.c served.c failing.c ../../../views/lifecycle/lifecycle_feed.c
+  DEPS nodes/api nodes/shared nodes/homes views net store media clients/log proto log config base
+  PKGS jansson libuv sqlite3
+  LIBS ${failing_wraps} -Wl,--wrap=search_index_query,--wrap=transcript_index_find
+    -Wl,--wrap=passages_of_video,--wrap=http_budget_charge,--wrap=api_start_catch_up)
 weir_test(channel_list
   SOURCES test_channel_list.c served.c failing.c ../../../views/lifecycle/lifecycle_feed.c
   DEPS nodes/api nodes/shared nodes/homes views net store media clients/log proto log config base
