@@ -4,6 +4,12 @@ import assert from 'node:assert/strict';
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import {
+  addCaptionedVideo,
+  assertNewNodesFindCue,
+  assertSearchesWork,
+  CAPTION_SEARCH_RULES,
+} from '../captions/mixed_search.mjs';
 import { Chat } from '../lib/chat.mjs';
 import { Cluster, freePorts, until, weir } from '../lib/cluster.mjs';
 import { liveReady } from '../lib/hls.mjs';
@@ -48,6 +54,7 @@ const waiting = []; // people who signed up while no mail server ran
 const activities = () => [...viewers, ...talkers, ...tippers];
 const mailsTo = (name, pattern) =>
   mails.filter((m) => m.to.includes(`${name}@example.org`) && pattern.test(m.text));
+const hasCaptionedVideo = () => oldRules >= CAPTION_SEARCH_RULES;
 const setGroup = () => cluster.cli('log', 'groups', 'team/a', '--set', 'new=begin');
 const logs = () => cluster.nodes.map((node) => readFileSync(node.log, 'utf8')).join('');
 
@@ -238,6 +245,7 @@ async function startEverything(options) {
   await startCluster(options);
   await startMailServer();
   oldRules = await cluster.nodes[0].newestRules();
+  if (hasCaptionedVideo()) await addCaptionedVideo(cluster);
   startProducers();
 
   fan = await newcomer('fan');
@@ -295,6 +303,7 @@ step('with one new node, everything goes on under the old rules', async () => {
   await upgrade(cluster.nodes[0]);
   waiting.push(await newcomer('during'));
   await assertBrowsersLoggedIn();
+  if (hasCaptionedVideo()) await assertSearchesWork(cluster);
   await startMailServer();
   await assertOldRules();
 });
@@ -302,7 +311,9 @@ step('with one new node, everything goes on under the old rules', async () => {
 step('with two new nodes, mails and notifications arrive', async () => {
   await upgrade(cluster.nodes[1]);
   await Promise.all([newcomer('mixed').then(confirm), anotherBroadcast('lake', cluster.nodes[2])]);
+  if (hasCaptionedVideo()) await assertSearchesWork(cluster);
   for (const front of cluster.fronts) await upgrade(front);
+  if (hasCaptionedVideo()) await assertNewNodesFindCue(cluster);
   await assertOldRules();
 });
 
