@@ -6,9 +6,10 @@
 
 #include "base/error.h"
 
-#define TEXT_MAX 65536
-#define BLANK    ' '
-#define BORDER   0x1f /* separates words, but not the phrases of a query */
+#define GROUP_DIGITS 3
+#define TEXT_MAX     65536
+#define BLANK        ' '
+#define BORDER       0x1f /* separates words, but not the phrases of a query */
 
 struct search_text {
     fts5_tokenizer tokenizer;
@@ -306,6 +307,31 @@ unsigned search_last_word_letters(const char *words, size_t len)
         n += ((uint8_t)words[len - 1] & 0xc0) != 0x80;
     }
     return n;
+}
+
+bool search_respell_number(const char *words, size_t len, char ret_words[SEARCH_NUMBER_SIZE])
+{
+    const bool is_grouped = memchr(words, BLANK, len) != NULL;
+    size_t n = 0;
+    if (len <= GROUP_DIGITS || len + (len / GROUP_DIGITS) >= SEARCH_NUMBER_SIZE) {
+        return false;
+    }
+    for (size_t i = 0; i < len; i++) {
+        const bool is_border = is_grouped && (len - i) % (GROUP_DIGITS + 1) == 0;
+        if (is_border ? words[i] != BLANK : words[i] < '0' || words[i] > '9') {
+            return false;
+        }
+    }
+    for (size_t i = 0; i < len; i++) {
+        if (!is_grouped && i > 0 && (len - i) % GROUP_DIGITS == 0) {
+            ret_words[n++] = BLANK;
+        }
+        if (words[i] != BLANK) {
+            ret_words[n++] = words[i];
+        }
+    }
+    ret_words[n] = '\0';
+    return true;
 }
 
 static bool ends_word(char c)

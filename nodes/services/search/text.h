@@ -7,6 +7,7 @@
 #define NODES_SERVICES_SEARCH_TEXT_H
 
 #include <sqlite3.h>
+#include <stdbool.h>
 
 #include "base/bytes.h"
 
@@ -36,6 +37,11 @@ int search_terms_read(struct search_text *text, const char *query, struct search
 
 /* The letters of the last one of these words. */
 unsigned search_last_word_letters(const char *words, size_t len);
+
+/* People write a long number with separators or without: "4,500" is the two words "4 500", and
+ * "4500" is one. If the words are either, this gives the other spelling. */
+#define SEARCH_NUMBER_SIZE 32
+bool search_respell_number(const char *words, size_t len, char ret_words[SEARCH_NUMBER_SIZE]);
 
 /* Where `needle` starts a word: at the start of `words`, else with its last word whole, else
  * anywhere. NULL: nowhere. */

@@ -165,13 +165,19 @@ static int is_prefix(struct finder *f, const char *words, size_t len)
 
 static int add_phrase(struct finder *f, const char *words, size_t len, struct bytes *expression)
 {
+    char number[SEARCH_NUMBER_SIZE];
     const int rc = is_prefix(f, words, len);
     if (rc < 0) {
         return rc;
     }
-    bytes_printf(expression, "%s", expression->len > 0 ? " AND " : "");
+    bytes_printf(expression, "%s(", expression->len > 0 ? " AND " : "");
     put_words(f, words, len, expression);
     bytes_printf(expression, "%s", rc == 1 ? " *" : "");
+    if (search_respell_number(words, len, number)) {
+        bytes_printf(expression, " OR ");
+        put_words(f, number, strlen(number), expression);
+    }
+    bytes_put_u8(expression, ')');
     return 0;
 }
 

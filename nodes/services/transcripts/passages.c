@@ -53,10 +53,9 @@ static void add_words(struct passage_finder *f, const char *text)
     search_text_words(f->text, text, strlen(text), &f->words);
 }
 
-static bool find_phrase(const struct passage_finder *f, const char *phrase, size_t len,
-                        struct span *ret_span)
+static bool find_words(const struct passage_finder *f, const char *phrase, size_t len,
+                       bool is_prefix, struct span *ret_span)
 {
-    const bool is_prefix = search_last_word_letters(phrase, len) >= f->prefix_letters;
     const uint8_t *words = f->words.data;
     for (size_t from = 0; from + len <= f->words.len; from++) {
         const uint8_t *found = memmem(words + from, f->words.len - from, phrase, len);
@@ -72,6 +71,18 @@ static bool find_phrase(const struct passage_finder *f, const char *phrase, size
         }
     }
     return false;
+}
+
+static bool find_phrase(const struct passage_finder *f, const char *phrase, size_t len,
+                        struct span *ret_span)
+{
+    char number[SEARCH_NUMBER_SIZE];
+    const bool is_prefix = search_last_word_letters(phrase, len) >= f->prefix_letters;
+    if (find_words(f, phrase, len, is_prefix, ret_span)) {
+        return true;
+    }
+    return search_respell_number(phrase, len, number) &&
+           find_words(f, number, strlen(number), false, ret_span);
 }
 
 /* Gives the terms where they follow each other, and else the longest one. False: one is missing. */

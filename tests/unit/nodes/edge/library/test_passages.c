@@ -305,6 +305,19 @@ static void phrase__is_found_once_across_cues_and_rows(void **state)
     FINDS("%E6%9D%B1%E4%BA%AC", "1 ja@58000 明日の東 京は晴れ;");
 }
 
+static void number__is_found_with_separators_and_without(void **state)
+{
+    (void)state;
+    TRACK("en", {1000, 2000, "It costs £4,500."}, {61000, 62000, "Not 1250000."},
+          {110000, 111000, "Or 3.50"});
+    FINDS("costs+4500", "1 en@1000 It costs £4,500.;");
+    FINDS("4,500", "1 en@1000 It costs £4,500.;");
+    FINDS("1.250.000", "1 en@61000 Not 1250000.;");
+    FINDS("not+4500", "0");
+    FINDS("12.50.000", "0");
+    FINDS("350", "0");
+}
+
 static void long_cue__is_entered_and_shortened_at_the_words(void **state)
 {
     char text[CUE_TEXT_MAX + 1] = "";
@@ -550,6 +563,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(passages__lead_to_chapters_and_cues_of_all_languages),
         TEST(phrase__is_found_once_across_cues_and_rows),
+        TEST(number__is_found_with_separators_and_without),
         TEST(long_cue__is_entered_and_shortened_at_the_words),
         TEST(lagging_index__reveals_nothing_that_is_gone),
         TEST(removed_language__takes_its_rows_along),
