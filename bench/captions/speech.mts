@@ -1,59 +1,22 @@
 // What splitting costs in accuracy, and how late live cues are. PocketSphinx is the recogniser.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { print, sum, withCluster } from '../../bench/lib/run.mjs';
-import { sendFilm, watchCues } from '../../tests/e2e/captions/live_show.mjs';
+import { print, sum } from '../../bench/lib/run.mjs';
 import { recognise } from '../../tests/e2e/captions/pocketsphinx.mjs';
 import { SENTENCES, speechFilm, wordErrorRate } from '../../tests/e2e/captions/speech.mjs';
-import { startSpeechServer } from '../../tests/e2e/captions/speech_server.mjs';
-import { firstDate, liveBroadcast } from '../../tests/e2e/captions/studio.mjs';
 import { BYTES_PER_SECOND, samplesOf } from '../../tests/e2e/captions/wav.mjs';
-import { type Cluster, until } from '../../tests/e2e/lib/cluster.mjs';
-import { ffmpeg, uploader } from '../../tests/e2e/uploads/upload.mjs';
+import { until } from '../../tests/e2e/lib/cluster.mjs';
+import { ffmpeg } from '../../tests/e2e/uploads/upload.mjs';
+import type { Film, Request, Server, Site } from './shows.mjs';
+import { newChannel, playShow, withSpeechSite, WORK_MS } from './shows.mjs';
 
 const QUICK_PAUSES = [0];
 const PAUSES = [0, 1.5]; // seconds that are added between sentences
 const LEAD_SECONDS = 3;
-const WORK_MS = 600_000;
-
-interface Film {
-  path: string;
-  sentences: { text: string; start: number; end: number }[];
-}
-
-interface Request {
-  wav: Buffer;
-}
-
-interface Server {
-  url: string;
-  requests: Request[];
-  script: ((request: Request) => string) | null;
-  close(): Promise<void>;
-}
-
-interface Viewer {
-  chunks: { time: number; epoch: number; arrivedAt?: number }[];
-  cues: { arrivedAt: number }[];
-  socket: { terminate(): void };
-}
-
-type Site = Cluster & { dir: string; nodes: { rtmp: string }[] };
-
-let nChannels = 0;
-
-async function newChannel(site: Site, mode: string) {
-  const name = `speaker${++nChannels}`;
-  const channel = await uploader(site, name);
-  await channel.must('POST', '', { language: 'en' });
-  await channel.must('PUT', '/settings', { auto_captions: mode });
-  return { ...channel, name };
-}
 
 /** Returns the requests that `work` causes. The server responds at once, so none is dropped. */
 async function requestsOf(server: Server, work: () => Promise<unknown>): Promise<Request[]> {
   const first = server.requests.length;
-  server.script = () => `Piece ${server.requests.length}`;
   await work();
   return server.requests.slice(first);
 }
@@ -75,19 +38,6 @@ async function upload(site: Site, film: Film): Promise<void> {
   await until('the transcript', async () => (await state()) === 'done', WORK_MS);
 }
 
-/** Streams the film. Returns what an instant viewer has got, and the time of the film's start. */
-async function stream(site: Site, film: Film) {
-  const [node] = site.nodes;
-  const channel = await newChannel(site, 'live');
-  const encoder = sendFilm(film.path, `${node.rtmp}/${channel.key}`);
-  const viewer = (await watchCues(node, channel.name)) as Viewer;
-  const date = await firstDate(node, channel.name, await liveBroadcast(node, channel.name));
-  await encoder.ended;
-  await channel.must('PUT', '/settings', { auto_captions: 'off' });
-  viewer.socket.terminate();
-  return { viewer, startSeconds: (date - viewer.chunks[0].epoch) / 1000 };
-}
-
 async function measureErrors(site: Site, server: Server, pauses: number[]): Promise<void> {
   const runs: { whole: number; recording: number; live: number }[] = [];
   for (const pauseSeconds of pauses) {
@@ -106,7 +56,7 @@ async function measureErrors(site: Site, server: Server, pauses: number[]): Prom
     runs.push({
       whole: await errorRate(film, [whole]),
       recording: await rateOf(() => upload(site, film)),
-      live: await rateOf(() => stream(site, film)),
+      live: await rateOf(() => playShow(site, film)),
     });
   }
   const mean = (key: keyof (typeof runs)[number]): number =>
@@ -117,18 +67,11 @@ async function measureErrors(site: Site, server: Server, pauses: number[]): Prom
 }
 
 /** From the end of a sentence to its last cue, as both reach the viewer. */
-async function measureDelay(site: Site, server: Server): Promise<void> {
+async function measureDelay(site: Site): Promise<void> {
   const pauseSeconds = 3;
   const options = { pauseSeconds, leadSeconds: LEAD_SECONDS };
   const film: Film = await speechFilm(join(site.dir, 'delay.mp4'), options);
-  server.script = () => `Piece ${server.requests.length}`;
-  const { viewer, startSeconds } = await stream(site, film);
-  /** The film has ten frames a second, so most moments lie between two. */
-  const shownAt = (seconds: number): number => {
-    const moment = startSeconds + seconds;
-    const frame = viewer.chunks.filter(({ time }) => time <= moment).at(-1);
-    return frame?.arrivedAt ? frame.arrivedAt + 1000 * (moment - frame.time) : NaN;
-  };
+  const { viewer, shownAt } = await playShow(site, film);
   const delays = film.sentences.map(({ end }) => {
     const nextAt = shownAt(end + pauseSeconds);
     const cue = viewer.cues.filter(({ arrivedAt }) => arrivedAt < nextAt).at(-1);
@@ -141,15 +84,8 @@ async function measureDelay(site: Site, server: Server): Promise<void> {
 }
 
 export async function measureSpeech({ quick }: { quick: boolean }): Promise<void> {
-  const server = (await startSpeechServer()) as Server;
-  const config = `media.ladder = none\nspeech.url = ${server.url}\nspeech.send_protected = yes`;
-  const measure = async (site: Site) => {
-    await measureDelay(site, server);
+  await withSpeechSite({ nodes: 1 }, async (site, server) => {
+    await measureDelay(site);
     await measureErrors(site, server, quick ? QUICK_PAUSES : PAUSES);
-  };
-  try {
-    await withCluster(config, measure, 1);
-  } finally {
-    await server.close();
-  }
+  });
 }
