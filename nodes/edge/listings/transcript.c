@@ -14,12 +14,35 @@
 #define PAGE_BYTES (96u << 10)
 
 struct page {
+    const struct recording *recording;
+    const struct recording_span *clip; /* may be NULL */
     char language[CUE_LANGUAGE_MAX + 1];
     int64_t after_ms; /* the least start */
     json_t *cues;
     size_t bytes;
     int64_t last_ms; /* the start of the last cue that was visited */
 };
+
+/* A clip's playlist leaves out the cuts and gaps of its recording. */
+static int64_t time_in_clip(const struct page *p, int64_t position_ms)
+{
+    struct recording_span rest = *p->clip;
+    int64_t us = 0;
+    for (struct recording_span kept; recording_next_kept(p->recording, &rest, &kept);) {
+        us += MAX(MIN(position_ms * 1000, kept.to.position_us) - kept.from.position_us, 0);
+    }
+    return us / 1000;
+}
+
+static json_t *cue_json(const struct page *p, const struct cue *cue)
+{
+    if (p->clip == NULL) {
+        return caption_cue_json(cue);
+    }
+    return json_with_fields(caption_cue_json(cue),
+                            JSON_OBJECT(JSON_INT("clip_start_ms", time_in_clip(p, cue->start_ms)),
+                                        JSON_INT("clip_end_ms", time_in_clip(p, cue->end_ms))));
+}
 
 /* 1: the page is full. */
 static int add_cue(void *data, const struct cue *cue)
@@ -32,7 +55,7 @@ static int add_cue(void *data, const struct cue *cue)
         return ends_page;
     }
     p->bytes += cue_size(cue);
-    return json_array_append_new(p->cues, caption_cue_json(cue)) == 0 ? 0 : WEIR_ENOMEM;
+    return json_array_append_new(p->cues, cue_json(p, cue)) == 0 ? 0 : WEIR_ENOMEM;
 }
 
 /* `clip` may be NULL. */
@@ -46,6 +69,8 @@ static int render(struct page *p, struct recording *r, const struct recording_sp
     }
     const int64_t from_ms = clip != NULL ? clip->from.position_us / 1000 : 0;
     const int64_t to_ms = clip != NULL ? clip->to.position_us / 1000 : INT64_MAX;
+    p->recording = r;
+    p->clip = clip;
     p->cues = json_array();
     rc = captions_between(&track, MAX(from_ms, p->after_ms), to_ms, add_cue, p);
     if (rc < 0) {

@@ -123,7 +123,6 @@ export default function OneClip({ name, id, query }: Place) {
                   path={`/api/channels/${name}/clips/${id}`}
                   tracks={tracks}
                   playhead={playhead}
-                  originMs={clip.from_ms}
                 />
               </section>
             )}

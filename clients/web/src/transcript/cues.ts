@@ -6,6 +6,12 @@ import { json, type Cue, type Transcript } from '../net/api';
 /** A running broadcast or transcription changes all the time. One page costs this much waiting. */
 const PAUSE_PER_PAGE_MS = 4000;
 
+/** A clip has its own times. */
+function asPlayed(cue: Cue): Cue {
+  const { clip_start_ms: start = cue.start_ms, clip_end_ms: end = cue.end_ms, text } = cue;
+  return { start_ms: start, end_ms: end, text };
+}
+
 export class Cues {
   /** undefined: they are not loaded yet. */
   readonly all = signal<Cue[] | undefined>(undefined);
@@ -15,27 +21,26 @@ export class Cues {
   private shownTurn = 0;
   private nextLoadAt = 0;
 
-  /** Times are counted from `originMs`, where a clip begins. */
   constructor(
     private readonly path: string,
     private readonly language: string,
-    private readonly originMs: number,
   ) {}
 
   get pauseMs(): number {
     return Math.max(0, this.nextLoadAt - performance.now());
   }
 
-  /** `revision` only passes the caches. undefined: no node has answered. */
+  /** `revision` only passes the caches. undefined: no node has sent them. */
   async load(revision: string): Promise<Cue[] | undefined> {
     const turn = ++this.turn;
     this.nextLoadAt = performance.now() + PAUSE_PER_PAGE_MS;
     const pages = await this.readPages(revision).catch(() => undefined);
-    const cues = pages?.flat().map((cue) => this.fromOrigin(cue));
+    const cues = pages?.flat().map(asPlayed);
     if (turn < this.shownTurn) return cues;
     this.shownTurn = turn;
     this.failed.value = !cues;
-    this.all.value = cues ?? this.all.peek();
+    // Only an outage keeps the earlier cues. After a refusal, they may have been deleted.
+    if (pages !== undefined) this.all.value = cues;
     this.nextLoadAt = performance.now() + PAUSE_PER_PAGE_MS * (pages?.length ?? 1);
     return cues;
   }
@@ -57,18 +62,13 @@ export class Cues {
     if (all?.some(isCut)) this.all.value = all.filter((cue) => !isCut(cue));
   }
 
-  private fromOrigin({ start_ms, end_ms, text }: Cue): Cue {
-    const { originMs } = this;
-    return { start_ms: Math.max(0, start_ms - originMs), end_ms: end_ms - originMs, text };
-  }
-
-  /** Without the track, or the right to it, there are no cues. */
-  private async readPages(revision: string): Promise<Cue[][]> {
+  /** null: the track or the right to it is gone, or the node is too old to have transcripts. */
+  private async readPages(revision: string): Promise<Cue[][] | null> {
     const pages: Cue[][] = [];
     const query = new URLSearchParams({ language: this.language, revision });
     for (;;) {
       const page = await json<Transcript>(`${this.path}/transcript?${query}`, true);
-      if (!page) return [];
+      if (!page) return null;
       pages.push(page.cues);
       if (!page.next) return pages;
       query.set('after', page.next);
@@ -82,8 +82,8 @@ interface Track {
 }
 
 /** `path` is that of a broadcast or a clip in the API. */
-export function useCues(path: string, { language, revision }: Track, originMs = 0): Cues {
-  const cues = useMemo(() => new Cues(path, language, originMs), [path, language]);
+export function useCues(path: string, { language, revision }: Track): Cues {
+  const cues = useMemo(() => new Cues(path, language), [path, language]);
   useEffect(() => {
     let isOver = false;
     const load = async () => {

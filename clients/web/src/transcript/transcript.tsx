@@ -28,8 +28,6 @@ interface Props {
   playhead: Playhead;
   /** The language to show, if there is a track in it. */
   asked?: string;
-  /** Where a clip begins in its broadcast. */
-  originMs?: number;
   /** A clip has none. */
   timeline?: Timeline;
   mayCorrect?: boolean;
@@ -69,14 +67,14 @@ function LanguageChoice({ tracks, chosen, choose }: ChoiceProps) {
 }
 
 export function Transcript(props: Props) {
-  const { path, tracks, playhead, asked, originMs, timeline, mayCorrect } = props;
+  const { path, tracks, playhead, asked, timeline, mayCorrect } = props;
   const element = useRef<HTMLDivElement>(null);
   const [picked, pick] = useState<string>();
   const [edited, setEdited] = useState<Cue>();
   const offered = tracks.map((each) => each.language);
   const language = languageFor(offered, picked ?? asked ?? null)!;
   const track = tracks[offered.indexOf(language)];
-  const store = useCues(path, track, originMs);
+  const store = useCues(path, track);
   const cues = store.all.value;
   const current = useCurrent(cues ?? NO_CUES, playhead);
   const search = useSearch(cues ?? NO_CUES, current);

@@ -162,13 +162,64 @@ static void automatic_text__is_marked_in_master_playlists(void **state)
     }
 }
 
+/* Only parts with the steps of a journal can be unrecorded. */
+static void open_journal(void)
+{
+    Weir__JournalMember member = WEIR__JOURNAL_MEMBER__INIT, *members[] = {&member};
+    Weir__JournalOpen m = WEIR__JOURNAL_OPEN__INIT;
+    member.node = message_text("n1");
+    member.incarnation = 1;
+    m.worker_epoch = f.worker;
+    m.version = m.quorum = 1;
+    m.members = members;
+    m.n_members = 1;
+    OK(feed_message(&f, &m.base));
+}
+
+static void clip__has_its_own_times_without_the_gap(void **state)
+{
+    (void)state;
+    feed_rules(&f, CAPTION_SPEECH_RULES);
+    play(ORIGIN_LIVE, 2, 4);
+    open_journal();
+    for (uint32_t i = 0; i < 16; i++) { /* the gap is from 8 to 10 s of the recording */
+        Weir__PartCommitted m = feed_part_of(&f, 0, 8 + (i / 4), i % 4);
+        m.step = i + 1;
+        m.last = i % 4 == 3;
+        if (i < 4) {
+            m.unrecorded = GAP_NO_SPACE;
+            m.n_nodes = 0;
+        }
+        OK(feed_part_record(&f, &m));
+    }
+    say("before", 11000);
+    say("across", 15500);
+    say("after", 19000);
+    Weir__ClipCreate clip = WEIR__CLIP_CREATE__INIT;
+    clip.broadcast_id = 2;
+    clip.id = 1;
+    clip.from_ms = 2000;
+    clip.to_ms = 14000;
+    clip.title = clip.by = message_text("demo");
+    OK(feed_message(&f, &clip.base));
+    const char *text = get("/api/channels/demo/clips/0000000000000001/transcript?language=en", 200);
+    assert_has(text, "\"before\",\"clip_start_ms\":1000,\"clip_end_ms\":2000}");
+    assert_has(text, "\"across\",\"clip_start_ms\":5500,\"clip_end_ms\":6000}");
+    assert_has(text, "\"after\",\"clip_start_ms\":7000,\"clip_end_ms\":8000}");
+    assert_has(text, "{\"start_ms\":11000,\"end_ms\":12000,");
+}
+
 int main(void)
 {
 #define T(test) cmocka_unit_test_setup_teardown(test, begin, edge_teardown)
     const struct CMUnitTest tests[] = {
-        T(live_text__lasts_as_long_as_its_stream), T(automatic_text__is_marked_in_master_playlists),
-        T(live_text__is_reported_and_reports),     T(playlists_without_parts__have_delta_updates),
-        T(cue__is_served_only_with_its_broadcast), T(settled_text__is_rendered_once),
+        T(live_text__lasts_as_long_as_its_stream),
+        T(automatic_text__is_marked_in_master_playlists),
+        T(live_text__is_reported_and_reports),
+        T(playlists_without_parts__have_delta_updates),
+        T(cue__is_served_only_with_its_broadcast),
+        T(settled_text__is_rendered_once),
+        T(clip__has_its_own_times_without_the_gap),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
