@@ -282,6 +282,10 @@ static void print_storage(const struct admin_call *a)
         printf("of that, beside its budget: cached qualities %lld, kept originals %lld\n",
                mib_of(a, "cache_bytes"), mib_of(a, "original_bytes"));
     }
+    const json_int_t recognised_ms = admin_number(a->answer, "recognised_ms");
+    if (recognised_ms > 0) {
+        printf("audio recognised for automatic captions: %lld s\n", (recognised_ms + 999) / 1000);
+    }
     if (admin_flag(a->answer, "incomplete")) {
         printf("some channels are missing, because their homes have not replied\n");
     }

@@ -34,8 +34,9 @@ struct caption_track {
     int64_t n_cues, bytes;
     uint32_t checksum; /* of the changes of its cues since CAPTION_SPEECH_RULES */
     bool is_automatic; /* recognition has added cues */
-    bool is_authored;  /* a file or a token has; a track can be both */
+    bool is_authored;  /* complete: from a file, or from before CAPTION_SPEECH_RULES */
     bool is_corrected;
+    bool has_token_cues;
 };
 /* It changes with the track's cues. */
 uint64_t captions_revision(const struct caption_track *track);

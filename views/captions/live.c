@@ -245,7 +245,7 @@ static int change_track(const struct cue_fold *c, const struct live_cue *cue,
     struct caption_track track;
     int rc = captions_track(&r, cue->language, &track);
     track.is_automatic |= cue->is_automatic;
-    track.is_authored |= !cue->is_automatic;
+    track.has_token_cues |= !cue->is_automatic;
     return rc == 0 || rc == WEIR_ENOTFOUND ? change(&track, &spoken) : rc;
 }
 
@@ -288,9 +288,27 @@ static void note_broadcasts(const struct cue_fold *c)
     outcome->changed_cues = true;
 }
 
+/* A token's cues lag their speech, and their author may leave out words on purpose. So recognition
+ * keeps its distance, and fills only pauses that are longer than CAPTION_AUTHOR_IDLE_MS. */
+static int reserve_for_author(const struct cue_fold *c)
+{
+    const struct cue spoken = captions_as_spoken(&c->cue);
+    if (c->is_automatic || spoken.text[0] == '\0' || fold_rules(c->f->txn) < CAPTION_SPEECH_RULES) {
+        return 0;
+    }
+    struct recording r = {.txn = c->f->txn, .channel = c->f->name, .id = c->cue.broadcast};
+    const int64_t distance_ms = CAPTION_AUTHOR_IDLE_MS / 2;
+    return heard_add(
+        &(struct caption_track){.recording = &r, .language = c->cue.language},
+        (struct speech_range){MAX(spoken.start_ms - distance_ms, 0), spoken.end_ms + distance_ms});
+}
+
 static int store_cue(struct cue_fold *c)
 {
     int rc = end_open_cue(c);
+    if (rc == 0) {
+        rc = reserve_for_author(c);
+    }
     if (rc != 0) {
         return rc;
     }
@@ -390,7 +408,7 @@ static int refuse_if_cut(const struct caption_track *track, struct speech_range 
     return speech_touches_cut(track->recording, range) ? VERDICT_FENCED : VERDICT_OK;
 }
 
-/* 1: a person has supplied or deleted that track of an ended recording. */
+/* 1: a person has uploaded or deleted that track of an ended recording. */
 static int is_taken_over(struct recording *r, const char *language)
 {
     struct caption_track track;

@@ -10,6 +10,11 @@
 #define TRACK_KEY(table, track, ...)                                                               \
     KEY(table, (track)->recording->channel, (track)->recording->id, (track)->language,             \
         ##__VA_ARGS__)
+/* True if both tags serve the same readers: regions don't count, but two different scripts do. */
+bool captions_languages_match(const char *a, const char *b);
+/* Visits the tracks whose language matches. A non-zero result ends that, and is returned. */
+int captions_each_matching(struct recording *r, const char *language,
+                           int (*visit)(struct caption_track *track));
 /* Finds the track, or begins an empty one. VERDICT_LIMIT. */
 int captions_track_begin(struct recording *r, const char *language, struct caption_track *ret);
 int captions_track_save(const struct caption_track *track);
@@ -63,6 +68,8 @@ int transcription_count_live(struct lifecycle_fold *f, uint32_t ms);
 int transcription_find(const struct caption_track *track, enum transcription_ending ending);
 /* A person has replaced or deleted the track, which ends its task. */
 int transcription_on_replace(const struct caption_track *track);
+/* A file in that language has arrived, which ends a task in a matching one. */
+int transcription_on_file(struct recording *r, const char *language);
 /* The recording is deleted, or in the trash. */
 int transcription_cancel_task(struct recording *r);
 /* It has left the trash. */

@@ -212,7 +212,7 @@ static int is_recent_of_author(void *data, const struct live_cue *cue)
 {
     const struct author_search *s = data;
     return !cue->is_automatic && cue->since_ms == s->channel->since_ms &&
-           strcmp(cue->language, s->language) == 0 &&
+           captions_languages_match(cue->language, s->language) &&
            cue->start_ms + CAPTION_AUTHOR_IDLE_MS > s->channel->end_us / 1000;
 }
 

@@ -1,8 +1,9 @@
 /* Captions that are made from speech (docs/internals/captions.md).
  *
  * A recording knows which of its positions are *heard* in a language: their speech has its cues, or
- * they have none. One record adds a range together with its cues. Its TASK_TRANSCRIBE works on the
- * rest, so it fills the gaps of live recognition, and any home can continue it.
+ * they have none. One record adds a range together with its cues, and a token's cue adds the time
+ * around it. The recording's TASK_TRANSCRIBE works on the rest, so it fills the gaps of live
+ * captions, and any home can continue it.
  *
  *   TranscriptionRequest -> open --RecordedSpeech ... TASK_DONE--> done
  *                             '--TASK_REFUSED, or a person replaces the track--> stopped
@@ -41,10 +42,12 @@ int speech_rest(struct recording *r, const char *language, struct speech_rest *r
 
 /* The state belongs to `r`. Its language is "" before the first request. */
 int transcription_get(const struct recording *r, Weir__Transcription **ret_state);
-/* The verdict that a request would get, or an error. VERDICT_EXISTS: people have made that track.
- * VERDICT_DUPLICATE: it has a task, or no speech is left. */
+/* The verdict that a request would get, or an error. VERDICT_EXISTS: people have captioned all of
+ * it. VERDICT_DUPLICATE: it has a task, or no speech is left. */
 int transcription_check_request(struct recording *r, const char *language);
 /* The channel's recordings that have a task. */
 int transcriptions_count(struct views *views, const char *channel, int64_t *ret_n);
+/* Of the channel's audio, live and recorded. Deleted recordings still count. */
+int speech_recognised_ms(struct views *views, const char *channel, int64_t *ret_ms);
 
 #endif

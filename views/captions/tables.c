@@ -29,6 +29,10 @@ TABLE(caption_transcriptions, "C", "The state of a recording's automatic caption
       .key = {CHANNEL_PART, BROADCAST_PART, FIXED_PART('s')}, .value = AS_MESSAGE(transcription),
       .with_channel = ERASED_BY("broadcast_delete"), .with_broadcast = DELETED(AT_ONCE));
 
+TABLE(caption_usage, "Ns", "How much of a channel's audio the speech server has recognised.",
+      .key = {CHANNEL_PART}, .value = AS_NUMBER("milliseconds"),
+      .with_channel = ERASED_FROM(VIEW_RULES_16));
+
 TABLE(caption_streams, "V", "The languages and the rate of a channel's live captions.",
       .key = {CHANNEL_PART},
       .value = AS_CUSTOM("be64 since ms, cues, version, second and cues in it; the languages; "

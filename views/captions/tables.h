@@ -5,6 +5,6 @@
 #include "views/schema/table.h"
 
 extern const struct view_table caption_tracks, caption_cues, caption_pieces, caption_streams,
-    caption_live_cues, caption_heard, caption_transcriptions;
+    caption_live_cues, caption_heard, caption_transcriptions, caption_usage;
 
 #endif

@@ -8,8 +8,9 @@
 
 #define COUNTS_SIZE 16
 #define VALUE_SIZE  21
+#define SCRIPT_LEN  4
 
-enum { FLAG_AUTOMATIC = 1, FLAG_AUTHORED = 2, FLAG_CORRECTED = 4 };
+enum { FLAG_AUTOMATIC = 1, FLAG_AUTHORED = 2, FLAG_CORRECTED = 4, FLAG_TOKEN = 8 };
 
 /* --- Languages --- */
 
@@ -21,6 +22,22 @@ bool caption_languages_have(const struct caption_languages *languages, const cha
         }
     }
     return false;
+}
+
+/* `rest` follows a tag's first subtag. */
+static bool begins_with_script(const char *rest)
+{
+    return rest[0] == '-' && rest[1] >= 'a' && strcspn(rest + 1, "-") == SCRIPT_LEN;
+}
+
+bool captions_languages_match(const char *a, const char *b)
+{
+    const size_t n = strcspn(a, "-");
+    if (n != strcspn(b, "-") || memcmp(a, b, n) != 0) {
+        return false;
+    }
+    return !begins_with_script(a + n) || !begins_with_script(b + n) ||
+           memcmp(a + n + 1, b + n + 1, SCRIPT_LEN) == 0;
 }
 
 static int add_language(void *data, const struct stored_key *kv)
@@ -59,7 +76,23 @@ int captions_track(struct recording *r, const char *language, struct caption_tra
     ret_track->is_automatic = (flags & FLAG_AUTOMATIC) != 0;
     ret_track->is_authored = (flags & FLAG_AUTHORED) != 0;
     ret_track->is_corrected = (flags & FLAG_CORRECTED) != 0;
+    ret_track->has_token_cues = (flags & FLAG_TOKEN) != 0;
     return cursor_ok(&c) ? 0 : WEIR_ECORRUPT;
+}
+
+int captions_each_matching(struct recording *r, const char *language,
+                           int (*visit)(struct caption_track *track))
+{
+    struct caption_languages present;
+    int rc = captions_languages(r, &present);
+    for (unsigned i = 0; rc == 0 && i < present.n; i++) {
+        struct caption_track track;
+        if (captions_languages_match(present.tags[i], language)) {
+            rc = captions_track(r, present.tags[i], &track);
+            rc = rc == 0 ? visit(&track) : rc;
+        }
+    }
+    return rc;
 }
 
 uint64_t captions_revision(const struct caption_track *track)
@@ -84,9 +117,9 @@ int captions_track_save(const struct caption_track *track)
     store_be64(value, (uint64_t)track->n_cues);
     store_be64(value + 8, (uint64_t)track->bytes);
     store_be32(value + COUNTS_SIZE, track->checksum);
-    value[VALUE_SIZE - 1] = (track->is_automatic ? FLAG_AUTOMATIC : 0) |
-                            (track->is_authored ? FLAG_AUTHORED : 0) |
-                            (track->is_corrected ? FLAG_CORRECTED : 0);
+    value[VALUE_SIZE - 1] =
+        (track->is_automatic ? FLAG_AUTOMATIC : 0) | (track->is_authored ? FLAG_AUTHORED : 0) |
+        (track->is_corrected ? FLAG_CORRECTED : 0) | (track->has_token_cues ? FLAG_TOKEN : 0);
     struct fold_txn *txn = track->recording->txn;
     const size_t len = fold_rules(txn) >= CAPTION_SPEECH_RULES ? VALUE_SIZE : COUNTS_SIZE;
     return view_write(txn, TRACK_KEY(caption_tracks, track), value, len);

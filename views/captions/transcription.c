@@ -1,5 +1,6 @@
 /* The state, the task and the results of a recording's transcription (speech.h). */
 #include <string.h>
+#include <sys/param.h>
 
 #include "views/captions/priv.h"
 
@@ -31,25 +32,68 @@ static void announce(struct lifecycle_fold *f, Weir__Transcription *state)
     state->has_unannounced = false;
 }
 
+/* --- Recognised time --- */
+
+/* Also for the channel, whose sum outlasts its recordings. The caller saves the state. */
+static int count_recognised(struct lifecycle_fold *f, Weir__Transcription *state, uint32_t ms)
+{
+    int64_t sum_ms = 0;
+    if (ms == 0) {
+        return 0;
+    }
+    state->recognised_ms += ms;
+    const int rc = view_get_number(f->txn, KEY(caption_usage, f->name), &sum_ms);
+    return rc == 0 ? view_put_number(f->txn, KEY(caption_usage, f->name), MAX(sum_ms, 0) + ms) : rc;
+}
+
+int speech_recognised_ms(struct views *views, const char *channel, int64_t *ret_ms)
+{
+    struct fold_txn *txn = NULL;
+    int64_t sum_ms = 0;
+    int rc = lifecycle_read_begin(views, channel, &txn);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = view_get_number(txn, KEY(caption_usage, channel), &sum_ms);
+    views_read_end(txn);
+    if (rc == 0) {
+        *ret_ms = MAX(sum_ms, 0);
+    }
+    return rc;
+}
+
 int transcription_count_live(struct lifecycle_fold *f, uint32_t ms)
 {
     const struct recording r = {.txn = f->txn, .channel = f->name, .id = f->channel->broadcast.id};
     Weir__Transcription *state = NULL;
-    const int rc = transcription_get(&r, &state);
-    if (rc != 0) {
-        return rc;
+    int rc = transcription_get(&r, &state);
+    if (rc == 0) {
+        rc = count_recognised(f, state, ms);
     }
-    state->recognised_ms += ms;
-    return save(&r, state);
+    return rc == 0 ? save(&r, state) : rc;
 }
 
 /* --- Requests --- */
 
-/* As captions_track_begin. VERDICT_EXISTS: people have made it. */
+/* As captions_track_begin. VERDICT_EXISTS: it counts as complete. */
 static int begin_track(struct recording *r, const char *language, struct caption_track *ret_track)
 {
     const int rc = captions_track_begin(r, language, ret_track);
     return rc == 0 && ret_track->is_authored ? VERDICT_EXISTS : rc;
+}
+
+/* VERDICT_EXISTS: it is a file, or has only cues of a token, which made no long pause. */
+static int refuse_if_complete(struct caption_track *track)
+{
+    struct speech_rest rest;
+    if (track->is_authored || track->is_automatic) {
+        return track->is_authored ? VERDICT_EXISTS : VERDICT_OK;
+    }
+    const int rc = speech_rest(track->recording, track->language, &rest);
+    if (rc != 0 || rest.left_ms > 0) {
+        return recording_verdict(rc);
+    }
+    return VERDICT_EXISTS;
 }
 
 int transcription_check_request(struct recording *r, const char *language)
@@ -59,7 +103,10 @@ int transcription_check_request(struct recording *r, const char *language)
     if (r->deleted || recording_in_trash(r) || !lifecycle_is_recording(&r->broadcast)) {
         return VERDICT_NOT_FOUND;
     }
-    int rc = begin_track(r, language, &track);
+    int rc = captions_each_matching(r, language, refuse_if_complete);
+    if (rc == VERDICT_OK) {
+        rc = begin_track(r, language, &track);
+    }
     if (rc != VERDICT_OK) {
         return rc;
     }
@@ -179,6 +226,17 @@ int transcription_on_replace(const struct caption_track *track)
     return rc == 0 ? transcription_cancel_task(r) : rc;
 }
 
+int transcription_on_file(struct recording *r, const char *language)
+{
+    Weir__Transcription *state = NULL;
+    const int rc = transcription_get(r, &state);
+    if (rc != 0 || !captions_languages_match(state->language, language)) {
+        return rc;
+    }
+    return transcription_on_replace(
+        &(struct caption_track){.recording = r, .language = state->language});
+}
+
 struct running {
     struct recording recording;
     Weir__Task *task;
@@ -270,10 +328,12 @@ static int store_speech(struct lifecycle_fold *f, struct running *t, struct capt
         }
     }
     int rc = heard_add(track, (struct speech_range){m->from_ms, m->to_ms});
+    if (rc == 0) {
+        rc = count_recognised(f, t->state, m->speech_ms);
+    }
     if (rc != 0) {
         return rc;
     }
-    t->state->recognised_ms += m->speech_ms;
     t->state->has_unannounced |= f->outcome->changed_cues;
     if (was_empty && f->outcome->changed_cues) {
         announce(f, t->state); /* master playlists get a language */

@@ -66,6 +66,23 @@ static int delete_track(struct caption_track *track)
     return rc == 0 ? transcription_on_replace(track) : rc;
 }
 
+static int delete_if_only_automatic(struct caption_track *track)
+{
+    const bool has_human_work = track->is_authored || track->is_corrected || track->has_token_cues;
+    return track->is_automatic && !has_human_work ? delete_track(track) : 0;
+}
+
+/* A file in "en" also replaces what was recognised as "en-gb". */
+static int make_room(struct caption_track *track)
+{
+    struct recording *r = track->recording;
+    int rc = delete_track(track);
+    if (rc == 0) {
+        rc = captions_each_matching(r, track->language, delete_if_only_automatic);
+    }
+    return rc == 0 ? transcription_on_file(r, track->language) : rc;
+}
+
 /* The next cue that has video. */
 static bool take_kept(const struct recording *r, int64_t end_ms, struct cursor *list,
                       struct cue *ret_cue)
@@ -94,7 +111,7 @@ static int replace_track(struct caption_track *track, struct cursor list)
     if (!has_cue) {
         return VERDICT_TOO_SHORT;
     }
-    rc = delete_track(track);
+    rc = make_room(track);
     track->is_authored = true;
     while (rc == 0 && has_cue) {
         struct bytes minute;

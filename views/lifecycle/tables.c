@@ -134,6 +134,7 @@ const struct view_table *const lifecycle_tables[] = {
     &caption_live_cues,
     &caption_heard,
     &caption_transcriptions,
+    &caption_usage,
     &statistics_by_broadcast,
     &statistics_by_month,
     &follows_by_user,

@@ -201,27 +201,30 @@ void budget_charge_cue(struct api_request *req, size_t bytes)
 
 /* --- The use --- */
 
-static void reply_report(struct api_request *req, const struct storage_report *r)
+static void reply_report(struct api_request *req, const struct storage_report *r,
+                         int64_t recognised_ms)
 {
     const json_int_t stored = r->account.stored + r->account.cached;
     const json_int_t uploads = r->account.announced + r->account.originals;
     const json_int_t counted = r->account.stored + r->account.announced + r->logged;
     json_t *budget =
         r->account_max < STORAGE_UNLIMITED ? json_integer(r->account_max) : json_null();
-    api_reply(
-        req, 200,
-        JSON_OBJECT(
-            JSON_TEXT("user", req->user.name), JSON_INT("bytes", stored + uploads + r->logged),
-            JSON_INT("stored_bytes", stored), JSON_INT("upload_bytes", uploads),
-            JSON_INT("log_bytes", r->logged), JSON_TAKE("budget_bytes", budget),
-            JSON_FLAG("incomplete", r->is_incomplete), JSON_INT("cache_bytes", r->account.cached),
-            JSON_INT("original_bytes", r->account.originals), JSON_INT("counted_bytes", counted)));
+    api_reply(req, 200,
+              JSON_OBJECT(JSON_TEXT("user", req->user.name),
+                          JSON_INT("bytes", stored + uploads + r->logged),
+                          JSON_INT("stored_bytes", stored), JSON_INT("upload_bytes", uploads),
+                          JSON_INT("log_bytes", r->logged), JSON_TAKE("budget_bytes", budget),
+                          JSON_FLAG("incomplete", r->is_incomplete || req->is_incomplete),
+                          JSON_INT("cache_bytes", r->account.cached),
+                          JSON_INT("original_bytes", r->account.originals),
+                          JSON_INT("counted_bytes", counted),
+                          JSON_INT("recognised_ms", recognised_ms)));
 }
 
-void budget_reply_use(struct api_request *req)
+void budget_reply_use(struct api_request *req, int64_t recognised_ms)
 {
     struct budget b;
     if (begin(req, STORAGE_FOR_LOG, req->user.name, 0, &b) && measure(req, &b)) {
-        reply_report(req, &b.report);
+        reply_report(req, &b.report, recognised_ms);
     }
 }

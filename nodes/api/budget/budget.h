@@ -14,7 +14,7 @@ bool budget_charge_log(struct api_request *req, size_t bytes);
 bool budget_charge_text(struct api_request *req, size_t bytes);
 /* The same for a live cue, but it does not wait, and counts only long ones. */
 void budget_charge_cue(struct api_request *req, size_t bytes);
-/* Answers with the use of req->user. */
-void budget_reply_use(struct api_request *req);
+/* Answers with the use of req->user, which includes that much recognised audio. */
+void budget_reply_use(struct api_request *req, int64_t recognised_ms);
 
 #endif

@@ -2,6 +2,7 @@
 #include <inttypes.h>
 
 #include "nodes/api/budget/budget.h"
+#include "nodes/api/captions/usage.h"
 #include "nodes/api/homes.h"
 #include "nodes/api/recordings/editing.h"
 #include "nodes/runtime/json/build.h"
@@ -144,17 +145,25 @@ static void get_preview(struct api_request *req)
 
 /* --- Accounts --- */
 
+static void reply_use(struct api_request *req)
+{
+    int64_t recognised_ms = 0;
+    if (captions_sum_recognised(req, &recognised_ms)) {
+        budget_reply_use(req, recognised_ms);
+    }
+}
+
 static void get_own_use(struct api_request *req)
 {
     if (api_find_self(req)) {
-        budget_reply_use(req);
+        reply_use(req);
     }
 }
 
 static void get_use(struct api_request *req)
 {
     if (api_find_user(req, req->name)) {
-        budget_reply_use(req);
+        reply_use(req);
     }
 }
 

@@ -1,7 +1,7 @@
 #include "nodes/maintenance/transcription/requests.h"
 
-#include "media/package/rendition.h"
 #include "nodes/homes/homes.h"
+#include "nodes/maintenance/transcription/encoder.h"
 #include "nodes/runtime/await.h"
 #include "nodes/services/speech/consent.h"
 #include "proto/accounts.pb-c.h"
@@ -32,12 +32,6 @@ static void add_candidate(struct caption_requests *r, const char *channel, uint6
 
 /* --- Asking --- */
 
-static int is_text_of_encoder(void *data, const struct lifecycle_rendition *rendition)
-{
-    (void)data;
-    return rendition_of(rendition->name).kind == RENDITION_CAPTIONS;
-}
-
 /* The fold decides. This only keeps most refused requests out of the log. */
 static bool lacks_request(struct views *views, const struct caption_candidate *c,
                           const char *language)
@@ -58,7 +52,7 @@ static int ask(const struct node *node, struct caption_candidate c)
     if (!node_serves_channel(node, c.channel) || speech_mode_of(node, c.channel) == SPEECH_OFF ||
         speech_obstacle_of(node, c.channel, c.broadcast, language) != SPEECH_READY ||
         !lacks_request(node->views, &c, language) ||
-        lifecycle_renditions(node->views, c.channel, c.broadcast, is_text_of_encoder, NULL) != 0) {
+        encoder_captions_cover(node->views, c.channel, c.broadcast)) {
         return fiber_pace();
     }
     Weir__TranscriptionRequest m = WEIR__TRANSCRIPTION_REQUEST__INIT;

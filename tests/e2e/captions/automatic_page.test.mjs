@@ -4,20 +4,26 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { inspect, launch, openAs, openTab, pressControl } from '../lib/browser.mjs';
+import { MovableClock } from '../lib/clock.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { SMALL } from '../lib/recording.mjs';
-import { council, pause } from './council.mjs';
+import { council, pause, PHONE } from './council.mjs';
+import { sendFilm } from './live_show.mjs';
 import { SENTENCES, speechFilm } from './speech.mjs';
 import { startSpeechServer } from './speech_server.mjs';
 
-let cluster, node, browser, server, film;
+/** Shorter ones may end meanwhile, and a jump of the clock would then end the task's lease. */
+const SKIPPED_PAUSE_MS = 5000;
+const clock = new MovableClock();
+let cluster, node, browser, server, path, film;
 before(async () => {
   server = await startSpeechServer();
   const config = `${SMALL}media.ladder = none\nspeech.url = ${server.url}`;
-  cluster = await Cluster.start(config, undefined, 1);
+  const prepare = (one) => (one.env = clock.environmentIn(one.cluster.dir));
+  cluster = await Cluster.start(config, undefined, 1, { prepare, direct: 'it shifts the clock' });
   [node] = cluster.nodes;
   browser = await launch();
-  const path = join(cluster.dir, 'speech.mp4');
+  path = join(cluster.dir, 'speech.mp4');
   await speechFilm(path, { sentences: SENTENCES.slice(0, 2) });
   film = readFileSync(path);
 });
@@ -80,4 +86,56 @@ test('a recording shows the fault of the speech server, and then its captions', 
   await page.getByText('Automatic captions are finished').waitFor();
   await page.getByRole('link', { name: 'Correct: English (automatic)' }).click();
   await page.locator('.cue-list').getByText('The vote on item').first().waitFor();
+});
+
+test('Go live says that captions are missing', async (t) => {
+  const hall = await council(cluster, 'hall');
+  await hall.must('POST', '', { language: 'en' });
+  await hall.must('PUT', '/settings', { auto_captions: 'live' });
+  server.script = () => ({ status: 503, body: '{}' });
+  const encoder = sendFilm(path, `${node.rtmp}/${hall.key}`, { loops: true });
+  t.after(() => encoder.kill());
+  const note = (page) => page.getByRole('status').filter({ hasText: 'captions are missing' });
+  for (const [name, options] of Object.entries({ wide: {}, phone: PHONE })) {
+    const page = await openAs(t, browser, node, hall.owner, '/-/go-live/hall', options);
+    await note(page).getByText('The speech server does not respond correctly').waitFor();
+    await note(page).scrollIntoViewIfNeeded();
+    await inspect(page, `captions-note-${name}`);
+    assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth));
+    await page.close();
+  }
+  await hall.must('PUT', '/settings', { auto_captions: 'off' });
+});
+
+test('the work stops after nine rejections, says why, and can be started again', async (t) => {
+  const guild = await council(cluster, 'guild');
+  await guild.must('POST', '', { language: 'de' });
+  await guild.must('PUT', '/settings', { auto_captions: 'recordings' });
+  server.script = () => ({ status: 400, body: '{}' });
+  const id = await guild.add('Versammlung', film);
+  const skipPauses = async () => {
+    const now = await guild.must('GET', `/broadcasts/${id}/transcription`);
+    const pauseMs = (now.retry_at_ms ?? 0) - clock.now();
+    if (pauseMs > SKIPPED_PAUSE_MS) clock.advance(Math.ceil(pauseMs / 1000));
+    return now.state === 'stopped';
+  };
+  await until('the stop', skipPauses, 300_000);
+  assert.equal(server.requests.filter(({ fields }) => fields.language === 'de').length, 9);
+
+  const page = await openAs(t, browser, node, guild.owner, `/guild/vod/${id}`);
+  await openTab(page, 'Captions');
+  const note = page.locator('.note.warn', { hasText: 'Automatic captions have stopped' });
+  await note.getByText('The speech server keeps rejecting this audio').waitFor();
+  server.script = transcribe;
+  await page.use('Caption automatically');
+  await page.getByText('Automatic captions are finished').waitFor();
+  const start = page.getByRole('button', { name: 'Caption automatically' });
+  assert.equal(await start.count(), 0);
+  assert.equal(await page.locator('select[name=language]').inputValue(), 'de');
+  await page.use(/^Delete: .*automatic/);
+  await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click();
+  await start.waitFor();
+  await page.goto(`${node.http}/-/go-live/guild/storage`);
+  await page.getByText(/Audio recognised for automatic captions: 0:\d\d/).waitFor();
+  await inspect(page, 'recognised-time');
 });

@@ -1,8 +1,9 @@
 // Automatic captions of recordings and uploads, on three nodes.
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, afterEach, before, test } from 'node:test';
+import { withCaptions } from '../lib/captions.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { recording } from '../lib/media.mjs';
 import { SMALL } from '../lib/recording.mjs';
@@ -91,6 +92,49 @@ test('a recording gets captions by itself, and viewers see their mark', async ()
   assert.ok((await subtitles(cluster.nodes[2], video.playlist, 'en')).includes(heard.at(-1)));
   assert.equal((await mara.must('GET', `${mara.at(video)}/captions`)).captions[0].automatic, true);
   assert.match(await cluster.cli('captions', 'list', 'mara', video.broadcast), /, automatic/);
+});
+
+test("an account's recognised time is the sum of its channels", async () => {
+  const [first, second] = [await channelWith('sam'), await channelWith('sue')];
+  countRequests();
+  const recognise = async (channel) =>
+    (await channel.reaches(await channel.upload(short), 'done')).recognised_ms;
+  const [ofFirst, ofSecond] = [await recognise(first), await recognise(second)];
+  const hasSum = (user, ms) =>
+    until(`${ms} ms for ${user}`, async () => {
+      const use = await cluster.admin('GET', `/api/admin/users/${user}/storage`);
+      return use.recognised_ms === ms && !use.incomplete;
+    });
+  assert.ok(ofFirst > 0 && ofSecond > 0);
+  await hasSum('sam', ofFirst);
+  await cluster.cli('channel', 'owner', 'sue', 'sam');
+  await hasSum('sam', ofFirst + ofSecond);
+  const seconds = Math.ceil((ofFirst + ofSecond) / 1000);
+  assert.ok((await cluster.cli('user', 'storage', 'sam')).includes(`captions: ${seconds} s`));
+});
+
+/** A film of 90 s with speech. Its encoder sends captions for the first `seconds`. */
+async function withEncoderCaptions(seconds) {
+  const picture = (length) =>
+    ffmpeg(
+      `-f lavfi -i testsrc2=size=64x36:rate=30 -t ${length} -preset ultrafast -g 30 -f h264 -`,
+    );
+  const [raw, path] = ['h264', 'flv'].map((type) => join(cluster.dir, `own${seconds}.${type}`));
+  const captioned = withCaptions(await picture(seconds), 'Good evening');
+  writeFileSync(raw, Buffer.concat([captioned, await picture(90 - seconds)]));
+  await ffmpeg(`-r 30 -i ${raw} -i ${long.path} -map 0 -map 1:a -t 90 -c copy ${path}`);
+  return { path };
+}
+
+test("a recording is captioned only if the encoder's captions pause for long", async () => {
+  const [ava, max] = [await channelWith('ava'), await channelWith('max')];
+  countRequests();
+  const whole = await ava.stream(await withEncoderCaptions(60));
+  const partial = await max.stream(await withEncoderCaptions(2));
+  await max.reaches(partial, 'done');
+  assert.ok((await max.cuesOf(partial)).some((cue) => cue.start_ms > 60_000));
+  assert.match(await textAt(node, partial.playlist), /TYPE=SUBTITLES[^]*TYPE=SUBTITLES/);
+  assert.equal((await ava.stateOf(whole)).state, 'none');
 });
 
 test('a draft is not sent before its publication, and a correction survives', async () => {

@@ -1,7 +1,8 @@
 // The captions of a recording, for its editors.
 import { useState } from 'preact/hooks';
 import { useLoaded } from '../app/hooks';
-import { ask, type CaptionList, type CaptionTrack, type NewCaptions } from '../net/api';
+import { ask, channel as loadChannel } from '../net/api';
+import type { CaptionList, CaptionTrack, NewCaptions } from '../net/api';
 import { NoAnswer } from '../parts/empty';
 import { Field } from '../parts/field';
 import { Dialog } from '../parts/dialog';
@@ -66,7 +67,14 @@ function Result({ stored }: { stored: NewCaptions }) {
   );
 }
 
-function Upload({ path, done }: { path: CaptionsPath; done(): void }) {
+interface UploadProps {
+  path: CaptionsPath;
+  /** The channel's language, or ''. */
+  spoken: string;
+  done(): void;
+}
+
+function Upload({ path, spoken, done }: UploadProps) {
   const [stored, show] = useState<NewCaptions>();
   const send = async ({ language = '' }: Values, form: HTMLFormElement) => {
     const file = new FormData(form).get('file') as File;
@@ -85,7 +93,7 @@ function Upload({ path, done }: { path: CaptionsPath; done(): void }) {
         label={t.language}
         hint={t.captionsLanguageHint}
         name="language"
-        defaultValue={document.documentElement.lang}
+        defaultValue={spoken || document.documentElement.lang}
         required
       />
       <Field label={t.captionsFile} type="file" name="file" accept=".vtt,.srt,.txt" required />
@@ -157,6 +165,11 @@ function Track({ channel, broadcast, correct, track, removed }: TrackProps) {
   );
 }
 
+async function languageOf(channel: string): Promise<string> {
+  const known = await loadChannel(channel).catch(() => undefined);
+  return known?.language ?? '';
+}
+
 export function Captions({ changed, ...video }: Props) {
   const { channel, broadcast } = video;
   const path = `/api/channels/${channel}/broadcasts/${broadcast}/captions` as const;
@@ -165,6 +178,7 @@ export function Captions({ changed, ...video }: Props) {
     if (!answer.ok) throw new Error(answer.message);
     return answer.value.captions;
   }, path);
+  const { value: spoken } = useLoaded(() => languageOf(channel), channel);
   const done = () => {
     again();
     changed?.();
@@ -182,9 +196,10 @@ export function Captions({ changed, ...video }: Props) {
       <Transcription
         channel={channel}
         broadcast={broadcast}
+        tracks={value?.length}
         progressed={(isDone) => (isDone ? done() : again())}
       />
-      <Upload path={path} done={done} />
+      {spoken !== undefined && <Upload path={path} spoken={spoken} done={done} />}
     </div>
   );
 }

@@ -47,11 +47,13 @@ function Progress({ state, percent = 0, message, retry_at_ms: retryAt }: State) 
 interface Props {
   channel: string;
   broadcast: string;
+  /** Their number. Deleting a track changes the state. */
+  tracks?: number;
   /** Called when there are more cues, and with true when the last ones have come. */
   progressed(isDone: boolean): void;
 }
 
-export function Transcription({ channel, broadcast, progressed }: Props) {
+export function Transcription({ channel, broadcast, tracks, progressed }: Props) {
   const path = `/api/channels/${channel}/broadcasts/${broadcast}/transcription` as const;
   const { value, again } = useLoaded(() => load(channel, path), path);
   const isUnfinished = UNFINISHED.includes(value?.state.state ?? '');
@@ -64,9 +66,14 @@ export function Transcription({ channel, broadcast, progressed }: Props) {
     if (wasUnfinished.current) progressed(!isUnfinished);
     wasUnfinished.current = isUnfinished;
   }, [isUnfinished, value?.state.percent]);
+  useEffect(() => {
+    if (value) again();
+  }, [tracks]);
   if (!value) return null;
   const { state, setup } = value;
   const isSetUp = setup.mode !== 'off' && setup.server !== null;
+  const isComplete =
+    state.state === 'done' && state.percent === 100 && state.language === setup.language;
   const started = () => {
     wasUnfinished.current = true;
     again();
@@ -74,7 +81,7 @@ export function Transcription({ channel, broadcast, progressed }: Props) {
   return (
     <section class="stack" aria-label={t.automaticCaptions}>
       {state.state !== 'none' && <Progress {...state} />}
-      {isSetUp && !isUnfinished && (
+      {isSetUp && !isUnfinished && !isComplete && (
         <CustomForm
           send={async () => withCaptionText(await ask('POST', path))}
           done={started}

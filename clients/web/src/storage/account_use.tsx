@@ -1,4 +1,5 @@
 // What all channels of an account use of its budget.
+import { clock } from '../app/format';
 import { useLoaded } from '../app/hooks';
 import { ask, type AccountStorage } from '../net/api';
 import { Problem } from '../parts/problem';
@@ -19,12 +20,14 @@ export function AccountUse({ user, turn = '' }: { user?: string; turn?: string }
     size(use.upload_bytes - (use.original_bytes ?? 0)),
     size(use.log_bytes),
   );
+  const recognised = Math.ceil((use.recognised_ms ?? 0) / 1000);
   return (
     <div>
       <p>{t.accountUse(use.user, sum)}</p>
       <p class="muted small">
         {parts} {use.incomplete && t.accountUseIncomplete}
       </p>
+      {recognised > 0 && <p class="muted small">{t.accountRecognised(clock(recognised))}</p>}
     </div>
   );
 }

@@ -18,6 +18,7 @@
 static struct lifecycle_feed feed;
 static int64_t last_part_ms, epoch;
 static char listed[1024];
+static const char *spoken, *written; /* the languages of requests, and of files and tokens */
 
 static void play(uint64_t msn, unsigned n)
 {
@@ -28,6 +29,7 @@ static void play(uint64_t msn, unsigned n)
 static int begin_at_15(void **state)
 {
     (void)state;
+    spoken = written = "en";
     feed_open(&feed);
     feed_rules(&feed, VIEW_RULES_15);
     feed_live(&feed);
@@ -54,7 +56,7 @@ static int end(void **state)
 static enum verdict say(const char *text, int64_t at_ms)
 {
     Weir__CaptionCue m = WEIR__CAPTION_CUE__INIT;
-    m.language = message_text("en");
+    m.language = message_text(written);
     m.text = message_text(text);
     m.start_ms = FEED_START_MS + at_ms;
     m.duration_ms = 1000;
@@ -104,7 +106,7 @@ static enum verdict request(bool is_first)
     Weir__TranscriptionRequest m = WEIR__TRANSCRIPTION_REQUEST__INIT;
     m.broadcasts = (uint64_t[]){FEED_BROADCAST};
     m.n_broadcasts = 1;
-    m.language = message_text("en");
+    m.language = message_text(spoken);
     m.is_first = is_first;
     return feed_message(&feed, &m.base);
 }
@@ -146,7 +148,7 @@ static enum verdict upload(const char *text)
         cue_put(&list, &(struct cue){0, 1000, text});
     }
     m.broadcast_id = FEED_BROADCAST;
-    m.language = message_text("en");
+    m.language = message_text(written);
     m.cues = (ProtobufCBinaryData){list.len, list.data};
     const enum verdict verdict = feed_message(&feed, &m.base);
     bytes_close(&list);
@@ -231,6 +233,7 @@ static void earlier_rules__refuse_speech_and_keep_their_tracks_safe(void **state
     (void)state;
     OK(say("by hand", 1000));
     IS(MALFORMED, hear_live(0, 3000, "a"));
+    play(10, 40); /* a long pause of the token */
     IS(MALFORMED, feed_task(&feed, TASK_LISTEN, TASK_CLAIM, 0));
     OK(feed_end(&feed, feed.session));
     IS(MALFORMED, request(false));
@@ -275,9 +278,56 @@ static void live_speech__pauses_for_a_token(void **state)
     IS(PAUSED, hear_live(18000, 20000, "machine"));
     play(10, 30);
     OK(hear_live(78000, 80000, "machine"));
+    start_task();
+    REST("50000-78000 of 28000");
+    assert_cues("19000-20000 by hand|79000-80000 machine|");
+}
+
+static void token__leaves_only_its_long_pauses_to_recognition(void **state)
+{
+    (void)state;
+    OK(say("one", 19000));
+    play(10, 30);
+    OK(say("two", 79000));
+    play(40, 60);
+    OK(say("three", 179000));
+    play(100, 20);
+    OK(say("", 239000)); /* it only announces the language */
+    start_task();
+    REST("110000-149000 of 69000");
+    IS(DUPLICATE, hear(20000, 79000, "short pause"));
+    OK(hear(110000, 149000, "machine"));
+    REST("210000-240000 of 30000");
+    assert_cues("19000-20000 one|79000-80000 two|148000-149000 machine|179000-180000 three|");
+}
+
+static void token__without_long_pauses_needs_no_task(void **state)
+{
+    (void)state;
+    written = "en-gb";
+    OK(say("by hand", 19000));
+    IS(PAUSED, hear_live(18000, 20000, "machine"));
     OK(feed_end(&feed, feed.session));
     IS(EXISTS, request(true));
-    assert_cues("19000-20000 by hand|79000-80000 machine|");
+    spoken = written;
+    IS(EXISTS, request(true));
+}
+
+static void recognised_time__adds_up_and_outlasts_its_recording(void **state)
+{
+    int64_t ms = -1;
+    (void)state;
+    OK(speech_recognised_ms(feed.views, FEED_CHANNEL, &ms));
+    assert_int_equal(ms, 0);
+    OK(hear_live(0, 3000, "one"));
+    IS(DUPLICATE, hear_live(0, 3000, "one"));
+    start_task();
+    OK(hear(3000, 6000, "two"));
+    IS(DUPLICATE, hear(3000, 6000, "two"));
+    OK(hear(6000, 20000, NULL));
+    OK(feed_delete(&feed, FEED_BROADCAST, 0));
+    OK(speech_recognised_ms(feed.views, FEED_CHANNEL, &ms));
+    assert_int_equal(ms, 2000);
 }
 
 static void live_speech__counts_on_both_sides_of_a_division(void **state)
@@ -400,6 +450,50 @@ static void file__ends_the_task_and_is_never_replaced(void **state)
     IS(NOT_FOUND, upload(NULL));
 }
 
+static void file__counts_for_other_regions_but_not_for_other_scripts(void **state)
+{
+    (void)state;
+    start_task();
+    OK(hear(0, 5000, "machine"));
+    written = "enm";
+    OK(upload("another language"));
+    assert_int_equal(count_tasks(), 1);
+    written = "en-gb";
+    OK(upload("by hand"));
+    assert_cues("");
+    assert_int_equal(count_tasks(), 0);
+    IS(EXISTS, request(false));
+    written = "zh-hant-tw";
+    OK(upload("by hand"));
+    spoken = "zh";
+    IS(EXISTS, request(false));
+    spoken = "zh-hans";
+    OK(request(false));
+}
+
+static void file__of_another_region_leaves_a_corrected_track(void **state)
+{
+    (void)state;
+    start_task();
+    OK(hear(0, 5000, "won"));
+    OK(edit(4000, "won", 4000, 0, "one"));
+    written = "en-gb";
+    OK(upload("by hand"));
+    assert_int_equal(count_tasks(), 0);
+    assert_cues("4000-5000 one|");
+}
+
+static void file__of_another_region_leaves_the_cues_of_a_token(void **state)
+{
+    (void)state;
+    OK(hear_live(0, 3000, "machine"));
+    OK(say("by hand", 19000));
+    OK(feed_end(&feed, feed.session));
+    written = "en-gb";
+    OK(upload("file"));
+    assert_cues("2000-3000 machine|19000-20000 by hand|");
+}
+
 static void task__rests_in_the_trash_and_ends_with_its_recording(void **state)
 {
     (void)state;
@@ -479,12 +573,18 @@ int main(void)
                                         begin_at_15, end),
         T(live_speech__is_stored_once_and_leaves_its_gaps),
         T(live_speech__pauses_for_a_token),
+        T(token__leaves_only_its_long_pauses_to_recognition),
+        T(token__without_long_pauses_needs_no_task),
+        T(recognised_time__adds_up_and_outlasts_its_recording),
         T(live_speech__counts_on_both_sides_of_a_division),
         T(cue__that_moves_over_a_division_names_both_broadcasts),
         T(speech__that_touches_a_cut_is_refused),
         T(task__continues_after_a_takeover_without_repeats),
         T(new_cues__share_their_purges),
         T(file__ends_the_task_and_is_never_replaced),
+        T(file__counts_for_other_regions_but_not_for_other_scripts),
+        T(file__of_another_region_leaves_a_corrected_track),
+        T(file__of_another_region_leaves_the_cues_of_a_token),
         T(task__rests_in_the_trash_and_ends_with_its_recording),
         T(correction__is_safe_to_repeat_and_notices_conflicts),
         T(correction__keeps_the_limit_of_a_minute),
