@@ -11,7 +11,7 @@ import type { Channel, Film, Request, Server, Site } from './shows.mjs';
 import { newChannel, playShow, withSpeechSite, WORK_MS } from './shows.mjs';
 
 const CHANNELS = 25;
-const RECORDINGS = 2; // of each channel, at least
+const RECORDINGS = 2; // of each channel
 const LOOP_SECONDS = 80; // a whole number of segments, and of AAC frames at 8 kHz
 const RECORDING_REQUEST_MS = 2000;
 const LIVE_REQUEST_MS = 200;
@@ -54,16 +54,17 @@ async function recordedSeconds({ must }: Channel): Promise<number> {
   return ms / 1000;
 }
 
-/** Such a fast stream can lose its start, so a channel may need a further one. */
 async function makeBacklog(site: Site, hours: number): Promise<Channel[]> {
   const loop = await makeLoop(site.dir);
   const share = (3600 * hours) / CHANNELS;
   const channels: Channel[] = [];
   while (channels.length < CHANNELS) channels.push(await newChannel(site, 'off'));
   const fill = async (channel: Channel, at: number) => {
-    for (let left = share; left > 0; left = share - (await recordedSeconds(channel))) {
-      await record(site, channel, loop, Math.min(left, share / RECORDINGS), at++);
+    for (const i of range(RECORDINGS)) {
+      await record(site, channel, loop, share / RECORDINGS, at + i);
     }
+    const seconds = await recordedSeconds(channel);
+    if (seconds < share - RECORDINGS) throw new Error(`${seconds} of ${share} s were recorded`);
   };
   await Promise.all(channels.map(fill));
   return channels;

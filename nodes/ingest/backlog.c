@@ -159,9 +159,8 @@ void backlog_trim(struct backlog *b, int64_t needed_us)
     while (b->first_key_us != BACKLOG_NONE && b->first_key_us < b->last_key_us) {
         struct backlog_frame *second = backlog_find_after(b, b->first_key_us + 1);
         bool unneeded = needed_us != BACKLOG_NONE && second->key_us <= needed_us;
-        bool over =
-            b->bytes > BACKLOG_BYTES_MAX || b->last_key_us - b->first_key_us > BACKLOG_US_MAX;
-        if (!unneeded && !over) {
+        bool too_long = !b->awaits_worker && b->last_key_us - b->first_key_us > BACKLOG_US_MAX;
+        if (!unneeded && !too_long && b->bytes <= BACKLOG_BYTES_MAX) {
             return;
         }
         drop_front(b);

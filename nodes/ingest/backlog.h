@@ -35,6 +35,7 @@ struct backlog {
     size_t bytes;
     int64_t first_key_us, last_key_us; /* BACKLOG_NONE: no key frame has come */
     int64_t last_key_dts;
+    bool awaits_worker; /* set by the owner: BACKLOG_US_MAX does not apply */
     struct bytes scratch;
     struct pool *pool; /* for the pictures of track 0; borrowed; may be NULL */
 };

@@ -678,6 +678,9 @@ void feed_track(struct feed *f, const struct wire_track *input)
     const struct lifecycle_channel *c = key || check ? own_channel(f) : NULL;
     plan_see(&f->input, input);
     if (key) {
+        /* The throttle acts between reads, and one read of a small file can hold minutes. */
+        f->backlog.awaits_worker =
+            f->state != FEED_RUNNING && f->options.delay->age_ms < DELAY_FAR_MS;
         backlog_trim(&f->backlog,
                      c != NULL ? position_needed_us(c, f->position.renditions) : BACKLOG_NONE);
     }

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
+import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import WebSocket from 'ws';
@@ -12,6 +13,7 @@ import { mediaPlaylist } from '../lib/hls.mjs';
 import { probe, recording } from '../lib/media.mjs';
 import { SMALL, studio } from '../lib/recording.mjs';
 import { Camera, footage, FRAME_RATE } from '../pull/camera.mjs';
+import { ffmpeg } from '../uploads/upload.mjs';
 
 const CONFIG = `${SMALL}media.ladder = none\nmedia.grace_ms = 5000\npull.hosts = 127.0.0.1\n`;
 const LOOPS = 20;
@@ -19,6 +21,7 @@ const SECONDS = LOOPS * FILM_SECONDS;
 const SEGMENTS = SECONDS / 2;
 const UNRECORDED_SEGMENTS = 15;
 const FLV_VIDEO = 9;
+const BATCH_PAUSE_MS = 200;
 
 function sendRtmp({ node, channel, film }) {
   const child = sendFilm(film, `${node.rtmp}/${channel.key}`, {
@@ -127,4 +130,40 @@ test('RTMP, the WebSocket and RTSP wait for a hanging disk, and lose no frame', 
     const lost = frames - (await probe(node.http + of('source'))).video.times.length;
     assert.ok(lost >= 0 && lost <= early, `${name} lacks ${lost} frames`);
   }
+});
+
+/** Passes on what the encoder has sent after a pause, so that the node reads all of it at once. */
+async function batchingProxy(t, url) {
+  const { port, hostname } = new URL(url);
+  const server = createServer((encoder) => {
+    const node = connect(Number(port), hostname);
+    const uncork = setTimeout(() => node.uncork(), BATCH_PAUSE_MS);
+    encoder.on('data', () => {
+      if (!node.writableCorked) node.cork();
+      uncork.refresh();
+    });
+    encoder.pipe(node).pipe(encoder);
+    for (const socket of [encoder, node]) socket.on('error', () => socket.destroy());
+  });
+  await once(server.listen(0, hostname), 'listening');
+  t.after(() => server.close());
+  return url.replace(`:${port}`, `:${server.address().port}`);
+}
+
+test('minutes of video that arrive before the worker starts are recorded whole', async (t) => {
+  const cluster = await Cluster.startPlain(CONFIG, undefined, 1);
+  t.after(() => cluster.stop());
+  const [node] = cluster.nodes;
+  await ffmpeg(
+    `-f lavfi -i color=size=16x16:rate=1 -t ${SECONDS} -c:v libx264 -g 2 -bf 0 tiny.flv`,
+    cluster.dir,
+  );
+  const { key } = await studio(cluster, 'tiny');
+
+  const url = `${await batchingProxy(t, node.rtmp)}/${key}`;
+  await sendFilm(join(cluster.dir, 'tiny.flv'), url, { speed: 0, repeats: 0, patienceS: 120 })
+    .ended;
+
+  const { of } = await recording(node, 'tiny');
+  assert.equal((await probe(node.http + of('source'))).video.times.length, SECONDS);
 });

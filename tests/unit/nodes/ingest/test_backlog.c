@@ -93,6 +93,20 @@ static void trim__respects_the_limits_even_if_more_is_required(void **state)
     backlog_close(&b);
 }
 
+static void trim__keeps_a_long_burst_for_the_next_worker(void **state)
+{
+    struct backlog b;
+    (void)state;
+    backlog_init(&b);
+    b.awaits_worker = true;
+    fill(&b, 0, 200);
+    backlog_trim(&b, BACKLOG_NONE);
+    assert_int_equal(b.first_key_us, 0);
+    backlog_trim(&b, 3000000);
+    assert_int_equal(b.first_key_us, 3000000);
+    backlog_close(&b);
+}
+
 static void configurations__are_kept_when_their_frames_are_dropped(void **state)
 {
     struct backlog b;
@@ -144,6 +158,7 @@ int main(void)
         cmocka_unit_test(backlog__starts_with_a_key_frame),
         cmocka_unit_test(trim__keeps_the_required_group),
         cmocka_unit_test(trim__respects_the_limits_even_if_more_is_required),
+        cmocka_unit_test(trim__keeps_a_long_burst_for_the_next_worker),
         cmocka_unit_test(configurations__are_kept_when_their_frames_are_dropped),
         cmocka_unit_test(find__knows_key_frames_by_the_logs_microseconds),
         cmocka_unit_test(frames__live_while_referenced),
