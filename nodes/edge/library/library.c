@@ -435,6 +435,15 @@ static void on_lifecycle(void *library, const struct view_event *event)
     }
 }
 
+/* The snapshot can have a cut of the passages that were read. */
+static void on_skipped(void *data, enum view_topic topic, uint32_t partition)
+{
+    struct library *library = data;
+    (void)topic;
+    (void)partition;
+    fail_waiters(&library->readers);
+}
+
 static void on_account(void *library, const struct view_event *event)
 {
     const struct account_outcome *outcome = event->outcome;
@@ -453,7 +462,8 @@ int library_new(const struct node *node, struct library **ret_library)
     list_init(&library->searchers);
     list_init(&library->readers);
     lru_init(&library->channels, &channels_kind, LRU_UNLIMITED, memory_fit(LIBRARY_BYTES_MAX));
-    library->lifecycle = (struct view_listener){.data = library, .event = on_lifecycle};
+    library->lifecycle =
+        (struct view_listener){.data = library, .event = on_lifecycle, .skipped = on_skipped};
     library->accounts = (struct view_listener){.data = library, .event = on_account};
     views_listen(node->views, VIEW_LIFECYCLE, &library->lifecycle);
     views_listen(node->views, VIEW_ACCOUNTS, &library->accounts);
