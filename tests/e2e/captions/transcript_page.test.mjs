@@ -193,6 +193,25 @@ test('an editor corrects a cue, sees a conflict, and deletes a cue', async (t) =
   assert.equal(cues.at(-1).text, 'The playground needs a <gate>.');
 });
 
+test('an unsaved correction moves with the transcript when the window changes', async (t) => {
+  const id = await captioned('Budget');
+  const page = await watch(t, town.owner, `/town/vod/${id}`);
+  await openTab(page, 'Transcript');
+  await page.use('Correct the caption at 1:30');
+  const field = (place) => page.locator(place).getByRole('textbox', { name: 'Caption at 1:30' });
+  const text = 'The playground needs a gate.';
+  await field('aside').fill(text);
+  await page.setViewportSize(PHONE.viewport);
+  assert.equal(await field('main').inputValue(), text);
+  await page.setViewportSize({ width: 1440, height: 900 });
+  assert.equal(await field('aside').inputValue(), text);
+  await page.use('Save');
+  await cue(page, text).waitFor();
+  await page.setViewportSize(PHONE.viewport);
+  await page.locator('main .cue-list').waitFor();
+  assert.equal(await page.locator('.correction').count(), 0);
+});
+
 test('a guest link opens the transcript, and a cut takes words out of it', async (t) => {
   const id = await captioned('Closed session');
   await town.must('PUT', `/audience/${id}`, { audience: 'users' });

@@ -7,6 +7,7 @@ import type { Tab } from '../parts/tabs';
 import { Replay, ReplayBody } from '../player/replay';
 import type { Timeline } from '../player/timeline';
 import { t } from '../text';
+import type { Draft } from '../transcript/correction';
 import { Transcript } from '../transcript/later';
 import { Chapters } from './chapters';
 import { playheadOf } from './playhead';
@@ -22,7 +23,14 @@ interface Video {
   asked: string | null;
 }
 
-function panesOf({ timeline, hasChat, isEditor, hasEnded }: Video, language?: string): Tab[] {
+interface TranscriptState {
+  language?: string;
+  draft?: Draft;
+  keepDraft: (draft?: Draft) => void;
+}
+
+function panesOf(video: Video, { language, draft, keepDraft }: TranscriptState): Tab[] {
+  const { timeline, hasChat, isEditor, hasEnded } = video;
   const { chapters = [], captions = [] } = timeline.overview.value ?? {};
   const chat = { id: 'chat', title: t.chat, content: <ReplayBody timeline={timeline} /> };
   const list = {
@@ -42,6 +50,8 @@ function panesOf({ timeline, hasChat, isEditor, hasEnded }: Video, language?: st
         asked={language}
         timeline={timeline}
         mayCorrect={isEditor && hasEnded}
+        draft={draft}
+        keepDraft={keepDraft}
       />
     ),
   };
@@ -57,7 +67,14 @@ export function usePanes(video: Video, chooseBelow: (id: string) => void) {
   const { timeline, hasChat, asked } = video;
   const [wanted, choose] = useKept('side', asked === null ? '' : 'transcript');
   const [language, setLanguage] = useState(asked ?? undefined);
-  const panes = panesOf(video, language);
+  const [draft, setDraft] = useState<Draft>();
+  const keepDraft = (unsaved?: Draft) => {
+    setDraft(unsaved);
+    if (!unsaved) return;
+    choose('transcript');
+    chooseBelow('transcript');
+  };
+  const panes = panesOf(video, { language, draft, keepDraft });
   // Each broadcast has its title as a chapter. That alone is not worth a column.
   const hasOneChapter = timeline.overview.value?.chapters.length === 1;
   const useful = panes.filter(({ id }) => id !== 'chapters' || !hasOneChapter);

@@ -2,7 +2,7 @@
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { clock } from '../app/format';
 import { toast } from '../app/toast';
-import { mayLeave } from '../app/unsaved';
+import { hasUnsaved, mayLeave } from '../app/unsaved';
 import { ask, type Cue, type Result } from '../net/api';
 import { TextField } from '../parts/field';
 import { CustomForm, type Values } from '../parts/form';
@@ -13,25 +13,45 @@ import { withCaptionText } from '../recording/refusals';
 import { t } from '../text';
 import type { Cues } from './cues';
 
+/** A correction that was not saved when the transcript moved to another place on the page. */
+export interface Draft {
+  language: string;
+  cue: Cue;
+  text: string;
+}
+
 interface Props {
   timeline: Timeline;
   language: string;
   cue: Cue;
   store: Cues;
+  draft?: Draft;
+  keepDraft?: (draft?: Draft) => void;
   close(): void;
 }
 
-export function Correction({ timeline, language, cue, store, close }: Props) {
+export function Correction({ timeline, language, cue, store, draft, keepDraft, close }: Props) {
   const { channel, broadcast } = timeline;
   const path =
     `/api/channels/${channel}/broadcasts/${broadcast}/captions/${language}/cues` as const;
   const element = useRef<HTMLDivElement>(null);
   /** What the next request replaces. undefined: somebody has deleted the cue. */
   const stored = useRef<Cue | undefined>(cue);
+  const isSaved = useRef(false);
   useLayoutEffect(() => {
-    element.current!.querySelector('textarea')!.focus();
+    const area = element.current!;
+    const field = area.querySelector('textarea')!;
+    if (draft) {
+      field.value = draft.text;
+      field.dispatchEvent(new Event('input', { bubbles: true }));
+      keepDraft?.(undefined);
+    }
+    field.focus();
     // The form has taken room from the list.
     document.querySelector('.cue-list .edited')?.scrollIntoView({ block: 'nearest' });
+    return () => {
+      if (!isSaved.current && hasUnsaved(area)) keepDraft?.({ language, cue, text: field.value });
+    };
   }, []);
 
   /** The editor's text stays in the field. Saving it again replaces the other change. */
@@ -59,6 +79,7 @@ export function Correction({ timeline, language, cue, store, close }: Props) {
       current.peek()?.engine.replaceText(language, { from, to, text }, saved.text);
     store.replace(stored.current, saved);
     toast(saved.text === '' ? t.deleted : t.saved);
+    isSaved.current = true;
     close();
   };
   const cancel = () => {

@@ -9,6 +9,7 @@ import { languageFor, trackName } from '../player/caption_languages';
 import type { Timeline } from '../player/timeline';
 import { SEEK_ERROR_S, type Playhead } from '../recording/playhead';
 import { t, withTexts } from '../text';
+import type { Draft } from './correction';
 import { CueList } from './cue_list';
 import { useCues } from './cues';
 import { countWhile } from './finder';
@@ -31,6 +32,9 @@ interface Props {
   /** A clip has none. */
   timeline?: Timeline;
   mayCorrect?: boolean;
+  /** The correction to continue. */
+  draft?: Draft;
+  keepDraft?: (draft?: Draft) => void;
 }
 
 const NO_CUES: Cue[] = [];
@@ -67,12 +71,12 @@ function LanguageChoice({ tracks, chosen, choose }: ChoiceProps) {
 }
 
 export function Transcript(props: Props) {
-  const { path, tracks, playhead, asked, timeline, mayCorrect } = props;
+  const { path, tracks, playhead, asked, timeline, mayCorrect, draft, keepDraft } = props;
   const element = useRef<HTMLDivElement>(null);
   const [picked, pick] = useState<string>();
   const [edited, setEdited] = useState<Cue>();
   const offered = tracks.map((each) => each.language);
-  const language = languageFor(offered, picked ?? asked ?? null)!;
+  const language = languageFor(offered, draft?.language ?? picked ?? asked ?? null)!;
   const track = tracks[offered.indexOf(language)];
   const store = useCues(path, track);
   const cues = store.all.value;
@@ -81,6 +85,11 @@ export function Transcript(props: Props) {
   const cuts = timeline?.overview.value?.cuts;
   useLayoutEffect(() => store.dropWithin(cuts ?? []), [cuts]);
   useLayoutEffect(() => setEdited(undefined), [language]);
+  useLayoutEffect(() => {
+    if (!draft) return;
+    pick(draft.language);
+    setEdited(draft.cue);
+  }, [draft]);
 
   const choose = (other: string) => {
     const mayChange = mayLeave(element.current);
@@ -116,6 +125,8 @@ export function Transcript(props: Props) {
           language={language}
           cue={edited}
           store={store}
+          draft={draft}
+          keepDraft={keepDraft}
           close={close}
         />
       )}
