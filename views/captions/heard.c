@@ -10,6 +10,68 @@ static int read_ranges(const struct caption_track *track, Weir__HeardRanges **re
     return rc == 0 && (*ret_heard)->n_bounds_ms % 2 != 0 ? WEIR_ECORRUPT : rc;
 }
 
+/* Adds ranges in ascending order to `heard`, only in memory. */
+static int merge(struct fold_txn *txn, Weir__HeardRanges *heard, const int64_t *added,
+                 size_t n_added)
+{
+    const int64_t *old = heard->bounds_ms;
+    const size_t n_old = heard->n_bounds_ms;
+    int64_t *bounds = fold_alloc(txn, (n_old + n_added) * sizeof(*bounds));
+    if (bounds == NULL) {
+        return WEIR_ENOMEM;
+    }
+    size_t n = 0;
+    for (size_t i = 0, j = 0; i < n_old || j < n_added;) {
+        const bool is_old_next = j == n_added || (i < n_old && old[i] <= added[j]);
+        const int64_t *next = is_old_next ? old + i : added + j;
+        i += is_old_next ? 2 : 0;
+        j += is_old_next ? 0 : 2;
+        if (n > 0 && next[0] < bounds[n - 1] + SPEECH_HOLE_MS) {
+            bounds[n - 1] = MAX(bounds[n - 1], next[1]);
+        } else {
+            bounds[n++] = next[0];
+            bounds[n++] = next[1];
+        }
+    }
+    heard->bounds_ms = bounds;
+    heard->n_bounds_ms = n;
+    return 0;
+}
+
+static int merge_if_of_token(struct recording *r, const char *language, Weir__HeardRanges *heard)
+{
+    struct caption_track track;
+    Weir__HeardRanges *added = NULL;
+    int rc = captions_track(r, language, &track);
+    if (rc != 0 || !track.has_token_cues) {
+        return rc;
+    }
+    rc = read_ranges(&track, &added);
+    if (rc != 0 || added->n_bounds_ms == 0) {
+        return rc;
+    }
+    return merge(r->txn, heard, added->bounds_ms, added->n_bounds_ms);
+}
+
+/* A token's track in "en" also counts for "en-gb". Its ranges are not stored there, because they
+ * must go when that track is deleted. */
+static int read_with_tokens(const struct caption_track *track, Weir__HeardRanges **ret_heard)
+{
+    struct caption_languages present;
+    int rc = captions_languages(track->recording, &present);
+    if (rc == 0) {
+        rc = read_ranges(track, ret_heard);
+    }
+    for (unsigned i = 0; rc == 0 && i < present.n; i++) {
+        const char *other = present.tags[i];
+        if (strcmp(other, track->language) != 0 &&
+            captions_languages_match(other, track->language)) {
+            rc = merge_if_of_token(track->recording, other, *ret_heard);
+        }
+    }
+    return rc;
+}
+
 bool speech_touches_cut(const struct recording *r, struct speech_range range)
 {
     return captions_touch_cut(r, &(struct cue){range.from_ms, range.to_ms, ""});
@@ -18,7 +80,7 @@ bool speech_touches_cut(const struct recording *r, struct speech_range range)
 int heard_covers(const struct caption_track *track, struct speech_range range)
 {
     Weir__HeardRanges *heard = NULL;
-    const int rc = read_ranges(track, &heard);
+    const int rc = read_with_tokens(track, &heard);
     for (size_t i = 0; rc == 0 && i < heard->n_bounds_ms; i += 2) {
         if (heard->bounds_ms[i] <= range.from_ms && range.to_ms <= heard->bounds_ms[i + 1]) {
             return 1;
@@ -51,33 +113,15 @@ static void close_smallest_hole(Weir__HeardRanges *heard)
 int heard_add(const struct caption_track *track, struct speech_range range)
 {
     Weir__HeardRanges *heard = NULL;
-    const int rc = read_ranges(track, &heard);
+    int rc = read_ranges(track, &heard);
     if (rc != 0 || range.to_ms <= range.from_ms) {
         return rc;
     }
-    const int64_t *old = heard->bounds_ms;
-    const size_t n_old = heard->n_bounds_ms;
-    int64_t *bounds = fold_alloc(track->recording->txn, (n_old + 2) * sizeof(*bounds));
-    if (bounds == NULL) {
-        return WEIR_ENOMEM;
+    rc = merge(track->recording->txn, heard, (int64_t[]){range.from_ms, range.to_ms}, 2);
+    if (rc != 0) {
+        return rc;
     }
-    size_t i = 0, n = 0;
-    for (; i < n_old && old[i + 1] + SPEECH_HOLE_MS <= range.from_ms; i += 2) {
-        bounds[n++] = old[i];
-        bounds[n++] = old[i + 1];
-    }
-    for (; i < n_old && old[i] < range.to_ms + SPEECH_HOLE_MS; i += 2) {
-        range.from_ms = MIN(range.from_ms, old[i]);
-        range.to_ms = MAX(range.to_ms, old[i + 1]);
-    }
-    bounds[n++] = range.from_ms;
-    bounds[n++] = range.to_ms;
-    while (i < n_old) {
-        bounds[n++] = old[i++];
-    }
-    heard->bounds_ms = bounds;
-    heard->n_bounds_ms = n;
-    if (n / 2 > SPEECH_RANGES_MAX) {
+    if (heard->n_bounds_ms / 2 > SPEECH_RANGES_MAX) {
         close_smallest_hole(heard);
     }
     return view_put(track->recording->txn, TRACK_KEY(caption_heard, track), &heard->base);
@@ -104,7 +148,7 @@ int speech_rest(struct recording *r, const char *language, struct speech_rest *r
     if (rc != 0) {
         return rc;
     }
-    rc = read_ranges(&(struct caption_track){.recording = r, .language = language}, &heard);
+    rc = read_with_tokens(&(struct caption_track){.recording = r, .language = language}, &heard);
     if (rc != 0) {
         return rc;
     }

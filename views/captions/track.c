@@ -24,10 +24,26 @@ bool caption_languages_have(const struct caption_languages *languages, const cha
     return false;
 }
 
-/* `rest` follows a tag's first subtag. */
-static bool begins_with_script(const char *rest)
+/* Its first SCRIPT_LEN bytes. NULL: the tag neither names nor implies one. */
+static const char *script_of(const char *tag)
 {
-    return rest[0] == '-' && rest[1] >= 'a' && strcspn(rest + 1, "-") == SCRIPT_LEN;
+    static const struct {
+        const char *tag, *script;
+    } implied[] = {
+        {"zh-cn", "hans"}, {"zh-sg", "hans"}, {"zh-tw", "hant"},
+        {"zh-hk", "hant"}, {"zh-mo", "hant"},
+    };
+    const char *rest = tag + strcspn(tag, "-");
+    if (rest[0] == '-' && rest[1] >= 'a' && strcspn(rest + 1, "-") == SCRIPT_LEN) {
+        return rest + 1;
+    }
+    for (size_t i = 0; i < sizeof(implied) / sizeof(implied[0]); i++) {
+        const size_t n = strlen(implied[i].tag);
+        if (strncmp(tag, implied[i].tag, n) == 0 && (tag[n] == '\0' || tag[n] == '-')) {
+            return implied[i].script;
+        }
+    }
+    return NULL;
 }
 
 bool captions_languages_match(const char *a, const char *b)
@@ -36,8 +52,8 @@ bool captions_languages_match(const char *a, const char *b)
     if (n != strcspn(b, "-") || memcmp(a, b, n) != 0) {
         return false;
     }
-    return !begins_with_script(a + n) || !begins_with_script(b + n) ||
-           memcmp(a + n + 1, b + n + 1, SCRIPT_LEN) == 0;
+    const char *script_a = script_of(a), *script_b = script_of(b);
+    return script_a == NULL || script_b == NULL || memcmp(script_a, script_b, SCRIPT_LEN) == 0;
 }
 
 static int add_language(void *data, const struct stored_key *kv)

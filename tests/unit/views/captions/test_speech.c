@@ -203,7 +203,7 @@ static const char *rest_of(uint64_t broadcast)
     struct recording r;
     struct speech_rest rest;
     OK(recording_open(feed.views, FEED_CHANNEL, broadcast, &r));
-    OK(speech_rest(&r, "en", &rest));
+    OK(speech_rest(&r, spoken, &rest));
     recording_close(&r);
     strbuf_printf(&b, "%d-%d of %d", (int)rest.next.from_ms, (int)rest.next.to_ms,
                   (int)rest.left_ms);
@@ -299,6 +299,23 @@ static void token__leaves_only_its_long_pauses_to_recognition(void **state)
     OK(hear(110000, 149000, "machine"));
     REST("210000-240000 of 30000");
     assert_cues("19000-20000 one|79000-80000 two|148000-149000 machine|179000-180000 three|");
+}
+
+static void token__counts_for_other_regions_until_its_track_is_deleted(void **state)
+{
+    (void)state;
+    spoken = "en-gb";
+    OK(say("one", 19000));
+    play(10, 80);
+    OK(say("two", 179000));
+    play(90, 30);
+    start_task();
+    REST("50000-149000 of 129000");
+    IS(DUPLICATE, hear(0, 20000, "again"));
+    OK(hear(50000, 149000, "machine"));
+    REST("210000-240000 of 30000");
+    OK(upload(NULL));
+    REST("0-50000 of 141000");
 }
 
 static void token__without_long_pauses_needs_no_task(void **state)
@@ -471,6 +488,24 @@ static void file__counts_for_other_regions_but_not_for_other_scripts(void **stat
     OK(request(false));
 }
 
+static void chinese_regions__imply_their_script(void **state)
+{
+    static const char *const same[] = {"zh", "zh-hk", "zh-mo", "zh-hant", "zh-hant-cn"};
+    static const char *const others[] = {"zh-cn", "zh-sg", "zh-hans-tw"};
+    (void)state;
+    OK(feed_end(&feed, feed.session));
+    written = "zh-tw";
+    OK(upload("by hand"));
+    for (size_t i = 0; i < sizeof(same) / sizeof(same[0]); i++) {
+        spoken = same[i];
+        IS(EXISTS, request(false));
+    }
+    for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
+        spoken = others[i];
+        assert_int_equal(request(false), i == 0 ? VERDICT_OK : VERDICT_DUPLICATE);
+    }
+}
+
 static void file__of_another_region_leaves_a_corrected_track(void **state)
 {
     (void)state;
@@ -574,6 +609,7 @@ int main(void)
         T(live_speech__is_stored_once_and_leaves_its_gaps),
         T(live_speech__pauses_for_a_token),
         T(token__leaves_only_its_long_pauses_to_recognition),
+        T(token__counts_for_other_regions_until_its_track_is_deleted),
         T(token__without_long_pauses_needs_no_task),
         T(recognised_time__adds_up_and_outlasts_its_recording),
         T(live_speech__counts_on_both_sides_of_a_division),
@@ -583,6 +619,7 @@ int main(void)
         T(new_cues__share_their_purges),
         T(file__ends_the_task_and_is_never_replaced),
         T(file__counts_for_other_regions_but_not_for_other_scripts),
+        T(chinese_regions__imply_their_script),
         T(file__of_another_region_leaves_a_corrected_track),
         T(file__of_another_region_leaves_the_cues_of_a_token),
         T(task__rests_in_the_trash_and_ends_with_its_recording),
