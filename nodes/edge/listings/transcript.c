@@ -18,6 +18,7 @@ struct page {
     const struct recording_span *clip; /* may be NULL */
     char language[CUE_LANGUAGE_MAX + 1];
     int64_t after_ms; /* the least start */
+    uint64_t limit;
     json_t *cues;
     size_t bytes;
     int64_t last_ms; /* the start of the last cue that was visited */
@@ -48,7 +49,7 @@ static json_t *cue_json(const struct page *p, const struct cue *cue)
 static int add_cue(void *data, const struct cue *cue)
 {
     struct page *p = data;
-    const bool is_full = json_array_size(p->cues) >= PAGE_CUES || p->bytes >= PAGE_BYTES;
+    const bool is_full = json_array_size(p->cues) >= p->limit || p->bytes >= PAGE_BYTES;
     const bool ends_page = is_full && cue->start_ms != p->last_ms;
     p->last_ms = cue->start_ms;
     if (ends_page || cue->start_ms < p->after_ms) {
@@ -115,8 +116,8 @@ static int render_clip(struct views *views, const struct endpoint_call *call, st
 /* False: the request was answered. */
 static bool read_query(const struct endpoint_call *call, struct page *p)
 {
-    uint64_t no_limit = 0;
-    if (!edge_api_page(call, &no_limit, &p->after_ms)) {
+    p->limit = PAGE_CUES;
+    if (!edge_api_page(call, &p->limit, &p->after_ms)) {
         return false;
     }
     if (http_query(call->ex, "after") == NULL) {
@@ -163,11 +164,12 @@ static void serve_clip(const struct endpoint_call *call)
 }
 
 static const struct field fields[] = {REQUIRED("language", STRING, .max = CUE_LANGUAGE_MAX),
+                                      LIMIT_FIELD(PAGE_CUES),
                                       AFTER_FIELD,
                                       OPTIONAL("revision", STRING),
                                       SHARED_FIELD,
                                       {0}};
-#define CACHE_BY "after language revision shared"
+#define CACHE_BY "after language limit revision shared"
 
 const struct endpoint edge_transcript_endpoints[] = {
     PUBLIC_GET("/api/channels/NAME/broadcasts/ID/transcript", AT_HOME, CACHED_PAGE, serve_recording,
