@@ -27,7 +27,7 @@ bool captions_language_of_path(struct api_request *req, char ret_tag[CUE_LANGUAG
     const char *path = strstr(http_path(req->ex), "/broadcasts/");
     const char *at = path != NULL ? strstr(path, before) : NULL;
     at = at != NULL ? at + strlen(before) : "";
-    (void)snprintf(word, sizeof(word), "%.*s", (int)strcspn(at, "/"), at);
+    (void)snprintf(word, sizeof(word), "%.*s", (int)MIN(strcspn(at, "/"), sizeof(word) - 1), at);
     return captions_read_language(req, word, ret_tag);
 }
 
