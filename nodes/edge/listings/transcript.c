@@ -116,10 +116,11 @@ static int render_clip(struct views *views, const struct endpoint_call *call, st
 /* False: the request was answered. */
 static bool read_query(const struct endpoint_call *call, struct page *p)
 {
-    p->limit = PAGE_CUES;
-    if (!edge_api_page(call, &p->limit, &p->after_ms)) {
+    uint64_t list_limit = 0;
+    if (!edge_api_page(call, &list_limit, &p->after_ms)) {
         return false;
     }
+    p->limit = endpoint_limit(call, PAGE_CUES); /* more than a list of videos may have */
     if (http_query(call->ex, "after") == NULL) {
         p->after_ms = 0;
     }

@@ -39,8 +39,8 @@ test('the timeline lists the tracks, and pages have each cue once', async () => 
     starts,
   );
   assert.equal(new Set(all.map(({ text }) => text)).size, 1500);
-  const short = await transcript(video, 'language=pt-BR&limit=4');
-  assert.deepEqual([short.cues.length, short.next], [6, '40'], 'a page ends between two starts');
+  const short = await transcript(video, 'language=pt-BR&limit=301');
+  assert.deepEqual([short.cues.length, short.next], [303, '2020'], 'it ends between two starts');
   const { revision } = first;
   const listed = { language: 'pt-br', automatic: false, corrected: false, revision, cues: 1500 };
   assert.deepEqual((await mara.timeline(film.broadcast)).captions[1], listed);

@@ -87,6 +87,7 @@ export function Transcript(props: Props) {
   useLayoutEffect(() => setEdited(undefined), [language]);
   useLayoutEffect(() => {
     if (!draft) return;
+    if (!offered.includes(draft.language)) return keepDraft?.(undefined);
     pick(draft.language);
     setEdited(draft.cue);
   }, [draft]);
