@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "nodes/edge/listings/json.h"
+#include "nodes/runtime/conventions.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/services/video/caption_json.h"
 #include "nodes/services/viewers/unconfirmed.h"
