@@ -162,6 +162,7 @@ const INTENDED_SINCE_05: Listed[] = [
     /weir views schema .*: lacks .*"table":"(watch_positions|private_deliveries|account_tokens)"/,
     /weir views schema .*: lacks .*"table":"(broadcast_(renditions|segments)|recording_gaps)"/,
     /weir views schema .*: lacks .*"table":"caption_(tracks|streams)"/,
+    /weir views schema .*: lacks .*"table":"recording_chapter_marks"/,
   ],
   PERSONAL_SCHEDULES,
   [
