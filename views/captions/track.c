@@ -127,15 +127,22 @@ int captions_track_begin(struct recording *r, const char *language, struct capti
     return rc == 0 && present.n == CAPTION_LANGUAGES_MAX ? VERDICT_LIMIT : rc;
 }
 
+static uint8_t flags_of(const struct caption_track *track)
+{
+    uint8_t flags = track->is_automatic ? FLAG_AUTOMATIC : 0;
+    flags |= track->is_authored ? FLAG_AUTHORED : 0;
+    flags |= track->is_corrected ? FLAG_CORRECTED : 0;
+    flags |= track->has_token_cues ? FLAG_TOKEN : 0;
+    return flags;
+}
+
 int captions_track_save(const struct caption_track *track)
 {
     uint8_t value[VALUE_SIZE];
     store_be64(value, (uint64_t)track->n_cues);
     store_be64(value + 8, (uint64_t)track->bytes);
     store_be32(value + COUNTS_SIZE, track->checksum);
-    value[VALUE_SIZE - 1] =
-        (track->is_automatic ? FLAG_AUTOMATIC : 0) | (track->is_authored ? FLAG_AUTHORED : 0) |
-        (track->is_corrected ? FLAG_CORRECTED : 0) | (track->has_token_cues ? FLAG_TOKEN : 0);
+    value[VALUE_SIZE - 1] = flags_of(track);
     struct fold_txn *txn = track->recording->txn;
     const size_t len = fold_rules(txn) >= CAPTION_SPEECH_RULES ? VALUE_SIZE : COUNTS_SIZE;
     return view_write(txn, TRACK_KEY(caption_tracks, track), value, len);
