@@ -4,11 +4,13 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/admission.h"
 #include "nodes/homes/homes.h"
 #include "nodes/services/forwarding/forward.h"
 #include "views/limits/reservations.h"
+#include "views/upload/sources.h"
 
 #define HOUR_S    3600
 #define VISIBLE_S 60 /* by then, every node that answers knows a new thing */
@@ -47,6 +49,9 @@ static const struct {
     [LIMIT_CHANNEL_CHANGES] = {"channel_changes", 120, HOUR_S / 6, NULL,
                                "changes of channels in ten minutes"},
     [LIMIT_UPLOADS] = {"uploads", 240, HOUR_S / 6, NULL, "new uploads in ten minutes"},
+    [LIMIT_IMPORTS] = {"imports", 250, HOUR_S, NULL, "imported videos an hour"},
+    [LIMIT_IMPORT_STEPS] = {"import_steps", 250, HOUR_S, NULL,
+                            "thumbnails, captions and other steps of imports an hour"},
     [LIMIT_VIDEO_EDITS] = {"video_edits", 240, HOUR_S / 12, NULL,
                            "changes of videos and collections in five minutes"},
     [LIMIT_BULK_CHANGES] = {"bulk_changes", 60, HOUR_S, NULL,
@@ -96,6 +101,14 @@ static const bool divided[sizeof(limits) / sizeof(limits[0])] = {
     [LIMIT_GROUP_CHANGES] = true, [LIMIT_UPLOADS] = true,
     [LIMIT_VIDEO_EDITS] = true,   [LIMIT_BULK_CHANGES] = true,
     [LIMIT_POSITIONS] = true,     [LIMIT_TIES] = true,
+    [LIMIT_IMPORTS] = true,       [LIMIT_IMPORT_STEPS] = true,
+};
+
+/* A subject has at most RESERVATIONS_MAX places. A higher rate has several shares of `max` places,
+ * and each request takes a random one. So its refusals begin at about nine tenths of the sum. */
+static const uint8_t shares[sizeof(limits) / sizeof(limits[0])] = {
+    [LIMIT_IMPORTS] = 16,
+    [LIMIT_IMPORT_STEPS] = 32,
 };
 
 struct reservation {
@@ -117,8 +130,8 @@ static void refuse(struct api_request *req, enum api_limit limit, uint32_t max, 
         api_error(req, 409, limits[limit].code, "at most %u %s", max, limits[limit].what);
     } else {
         api_error_for(req, wait_ms, 429, "rate_limited",
-                      "at most %u %s; try again in %" PRId64 " min", max, limits[limit].what,
-                      wait_ms / 60000 + 1);
+                      "at most %u %s; try again in %" PRId64 " min", max * MAX(shares[limit], 1U),
+                      limits[limit].what, wait_ms / 60000 + 1);
     }
 }
 
@@ -231,13 +244,19 @@ static void reserve(struct api_request *req, enum api_limit limit, const char *s
 void api_start_limit_rate(struct api_request *req, enum api_limit limit, const char *subject,
                           const char *item)
 {
-    char random[17];
+    char random[17], share[NAME_LEN_MAX + sizeof(" 255")];
     Weir__Reservation m = WEIR__RESERVATION__INIT;
     (void)snprintf(random, sizeof(random), "%016" PRIx64, env_random_u64(req->node->env));
     m.item = message_text(item != NULL ? item : random);
     assert(limits[limit].max <= RESERVATIONS_MAX); /* else the fold refuses every record */
     m.max = limits[limit].max;
     m.seconds = limits[limit].seconds;
+    if (shares[limit] != 0) {
+        assert(item == NULL && strlen(subject) <= NAME_LEN_MAX);
+        (void)snprintf(share, sizeof(share), "%s %" PRIu64, subject,
+                       env_random_u64(req->node->env) % shares[limit]);
+        subject = share;
+    }
     reserve(req, limit, subject, m);
 }
 
@@ -328,7 +347,10 @@ bool api_is_too_soon(struct api_request *req, const char *subject, uint64_t paus
 
 void api_limit_endpoint(struct api_request *req)
 {
-    if (req->endpoint->limit != LIMIT_NONE) {
+    if (req->endpoint->is_import_step &&
+        upload_source_is_known(req->views, req->name, node_id_parse(req->id))) {
+        api_limit_rate(req, LIMIT_IMPORT_STEPS, req->who.user, NULL);
+    } else if (req->endpoint->limit != LIMIT_NONE) {
         api_limit_rate(req, req->endpoint->limit, req->who.user, NULL);
     }
 }

@@ -47,6 +47,8 @@ enum api_limit {
     LIMIT_GROUP_CHANGES,
     LIMIT_TIES,
     LIMIT_UPLOADS,
+    LIMIT_IMPORTS,
+    LIMIT_IMPORT_STEPS,
     LIMIT_VIDEO_EDITS,
     LIMIT_BULK_CHANGES,
     LIMIT_LOGIN_CODES, /* of the whole site */

@@ -4,7 +4,7 @@
 
 extern const struct endpoint api_address[], api_artwork[], api_asyncapi[], api_audience[],
     api_audience_groups[], api_backup_media[], api_backups[], api_bans[], api_broadcasts[],
-    api_calendar[], api_caption_edits[], api_transcriptions[], api_caption_files[],
+    api_calendar[], api_caption_edits[], api_imports[], api_transcriptions[], api_caption_files[],
     api_channel_keys[], api_channel_transfer[], api_channel_trash[], api_channels[], api_clips[],
     api_collections[], api_earnings[], api_editing[], api_email[], api_emotes[], api_event_dates[],
     api_factor[], api_first_steps[], api_follow[], api_follows_list[], api_goal[],
@@ -104,6 +104,7 @@ const struct endpoint *const api_routes[] = {
     api_storage,
     api_recording_trash,
     api_uploads,
+    api_imports,
     api_live_captions,
     api_caption_files,
     api_caption_edits,

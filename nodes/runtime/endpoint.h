@@ -115,6 +115,8 @@ struct endpoint {
     enum endpoint_catch_up catch_up;
     unsigned reach; /* REACH_x, in the row for GET */
     unsigned limit; /* enum api_limit: a rate for each user */
+    /* For a broadcast ID that has a source, the higher LIMIT_IMPORT_STEPS replaces `limit`. */
+    bool is_import_step;
     /* A limited pass may make this change. Never if it gives anybody access that outlasts the pass:
      * a secret, a role, an audience, a way to log in, or an address that gets data or money. */
     bool pass;

@@ -71,6 +71,7 @@ static int fold_reservation(struct lifecycle_fold *f, const Weir__Reservation *m
     X(UPLOAD_CREATE, 14, upload_fold_create, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)                 \
     X(UPLOAD_PIECE, 14, upload_fold_piece, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)                   \
     X(UPLOAD_MEDIA, 14, upload_fold_media, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)                   \
+    X(SOURCE_PROGRESS, 16, upload_source_fold_progress, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)      \
     X(UPLOAD_END, 14, upload_fold_end, RESTORE_SPECIAL, EVENT_NONE, VIDEO_ANY)                     \
     X(CAPTION_CUE, 14, captions_fold_cue, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)                    \
     X(CAPTION_TRACK, 14, captions_fold_track, RESTORE_SPECIAL, EVENT_NONE, VIDEO_ANY)              \

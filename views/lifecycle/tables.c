@@ -168,5 +168,7 @@ const struct view_table *const lifecycle_tables[] = {
     &broadcast_pending,
     &attempt_keys,
     &attempt_claims,
+    &recording_sources,
+    &source_index,
     NULL,
 };

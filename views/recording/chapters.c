@@ -220,7 +220,7 @@ int recording_fold_chapter_delete(struct lifecycle_fold *f, const Weir__ChapterD
 
 /* --- The owner's chapters --- */
 
-static bool are_valid(Weir__Chapter *const *chapters, size_t n)
+bool recording_chapters_valid(Weir__Chapter *const *chapters, size_t n)
 {
     int64_t earlier_ms = -1;
     for (size_t i = 0; i < n; i++) {
@@ -231,6 +231,24 @@ static bool are_valid(Weir__Chapter *const *chapters, size_t n)
         earlier_ms = chapters[i]->at_ms;
     }
     return n <= DETAILS_CHAPTERS_MAX;
+}
+
+static int delete_mark(void *data, const struct stored_key *kv)
+{
+    (void)data;
+    return view_delete(kv->txn, kv->parts);
+}
+
+int recording_drop_late_chapters(struct lifecycle_fold *f, uint64_t id)
+{
+    struct lifecycle_broadcast b;
+    const int rc = lifecycle_read_broadcast(f->txn, f->name, id, &b);
+    if (rc != 0) {
+        return rc;
+    }
+    const struct table_key *end = KEY(recording_chapter_marks, f->name, id, b.duration_us / 1000);
+    const struct view_range late = {.prefix = KEY_PREFIX(end, 2), .from = end};
+    return view_scan_range(f->txn, late, delete_mark, NULL);
 }
 
 /* Without its mark, the title of a cut chapter would return as that of the recording. */
@@ -275,7 +293,7 @@ int recording_replace_chapters(struct lifecycle_fold *f, struct recording *r,
                                const Weir__RecordingEdit *m)
 {
     struct inheritance h = {.chapters = m->chapters, .n_left = m->n_chapters};
-    if (!are_valid(m->chapters, m->n_chapters)) {
+    if (!recording_chapters_valid(m->chapters, m->n_chapters)) {
         return VERDICT_MALFORMED;
     }
     if (r->broadcast.ended_ms == 0) {

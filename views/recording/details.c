@@ -61,7 +61,7 @@ int recording_set_date(struct lifecycle_fold *f, uint64_t id, int64_t date_ms)
     return view_put(f->txn, key, &details->base);
 }
 
-static bool is_valid_edit(const Weir__RecordingEdit *m, int64_t now_ms)
+bool recording_edit_valid(const Weir__RecordingEdit *m, int64_t now_ms)
 {
     const uint32_t known = DETAIL_DATE | DETAIL_DESCRIPTION | DETAIL_THUMBNAIL | DETAIL_CHAPTERS;
     const Weir__RecordingDetails *d = m->details;
@@ -71,10 +71,11 @@ static bool is_valid_edit(const Weir__RecordingEdit *m, int64_t now_ms)
            d->frame_ms <= RECORDING_MS_MAX;
 }
 
-static int store_details(const struct recording *r, const Weir__RecordingEdit *m)
+int recording_store_details(struct lifecycle_fold *f, uint64_t id, const Weir__RecordingEdit *m)
 {
     Weir__RecordingDetails *details = NULL;
-    int rc = recording_details_get(r, &details);
+    const struct table_key *key = KEY(recording_details, f->name, id);
+    int rc = view_get(f->txn, key, &details);
     if (rc != 0) {
         return rc;
     }
@@ -89,13 +90,13 @@ static int store_details(const struct recording *r, const Weir__RecordingEdit *m
         details->frame_ms = m->details->frame_ms;
         details->image = m->details->image;
     }
-    return view_put(r->txn, KEY(recording_details, r->channel, r->id), &details->base);
+    return view_put(f->txn, key, &details->base);
 }
 
 int recording_fold_edit(struct lifecycle_fold *f, const Weir__RecordingEdit *m)
 {
     struct recording r;
-    if (!is_valid_edit(m, f->record->append_ms)) {
+    if (!recording_edit_valid(m, f->record->append_ms)) {
         return VERDICT_MALFORMED;
     }
     int rc = recording_of_record(f, m->broadcast_id, &r);
@@ -109,7 +110,7 @@ int recording_fold_edit(struct lifecycle_fold *f, const Weir__RecordingEdit *m)
         rc = recording_replace_chapters(f, &r, m);
     }
     f->outcome->changed_track = (m->which & (DETAIL_CHAPTERS | DETAIL_THUMBNAIL)) != 0;
-    return rc == VERDICT_OK ? store_details(&r, m) : rc;
+    return rc == VERDICT_OK ? recording_store_details(f, r.id, m) : rc;
 }
 
 int recording_details_on_delete(const struct recording *r)

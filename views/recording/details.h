@@ -44,6 +44,12 @@ int recording_thumbnail(struct recording *r, struct lifecycle_thumbnail *ret_thu
 int recording_fold_edit(struct lifecycle_fold *f, const Weir__RecordingEdit *m);
 int recording_fold_views(struct lifecycle_fold *f, const Weir__RecordingViews *m);
 int recording_set_date(struct lifecycle_fold *f, uint64_t id, int64_t date_ms);
+/* These two leave out the edit's broadcast and its chapters. */
+bool recording_edit_valid(const Weir__RecordingEdit *m, int64_t now_ms);
+int recording_store_details(struct lifecycle_fold *f, uint64_t id, const Weir__RecordingEdit *m);
+/* These two are in chapters.c. Late chapters start at the broadcast's end, or after it. */
+bool recording_chapters_valid(Weir__Chapter *const *chapters, size_t n);
+int recording_drop_late_chapters(struct lifecycle_fold *f, uint64_t id);
 /* Before its entries are deleted. Requests TASK_ERASE_THUMBNAIL if it has an image. */
 int recording_details_on_delete(const struct recording *r);
 

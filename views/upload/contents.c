@@ -1,4 +1,5 @@
-/* The fold of what a file has beside its frames. Each run of a conversion repeats these records. */
+/* The fold of what a file has beside its frames. Each run of a conversion repeats these records.
+ * Details that came with the upload's creation win over them. */
 #include <assert.h>
 
 #include "views/captions/priv.h"
@@ -20,6 +21,29 @@ bool upload_losses_valid(Weir__UploadLoss *const *losses, size_t n)
     return n <= UPLOAD_LOSS_KINDS;
 }
 
+bool upload_edit_valid(const struct lifecycle_fold *f, const Weir__RecordingEdit *edit)
+{
+    if (edit == NULL) {
+        return true;
+    }
+    return recording_edit_valid(edit, f->record->append_ms) &&
+           (edit->which & DETAIL_THUMBNAIL) == 0 &&
+           recording_chapters_valid(edit->chapters, edit->n_chapters);
+}
+
+int upload_store_edit(struct lifecycle_fold *f, uint64_t id, const Weir__RecordingEdit *edit)
+{
+    if (edit == NULL) {
+        return 0;
+    }
+    const size_t n_chapters = (edit->which & DETAIL_CHAPTERS) != 0 ? edit->n_chapters : 0;
+    int rc = recording_store_details(f, id, edit);
+    for (size_t i = 0; rc == 0 && i < n_chapters; i++) {
+        rc = recording_put_chapter(f, id, edit->chapters[i]->at_ms, edit->chapters[i]->title, "");
+    }
+    return rc;
+}
+
 /* A date in the future comes from a camera whose clock was wrong. */
 static int set_tags(struct lifecycle_fold *f, Weir__Upload *u, const Weir__UploadTags *tags)
 {
@@ -30,7 +54,8 @@ static int set_tags(struct lifecycle_fold *f, Weir__Upload *u, const Weir__Uploa
         u->created->title = tags->title;
     }
     int rc = upload_put(f, u);
-    if (rc != 0 || !recording_date_valid(tags->date_ms, f->record->append_ms)) {
+    if (rc != 0 || (u->given & DETAIL_DATE) != 0 ||
+        !recording_date_valid(tags->date_ms, f->record->append_ms)) {
         return rc;
     }
     return recording_set_date(f, u->created->id, tags->date_ms);
@@ -67,6 +92,22 @@ static int add_chapter(struct lifecycle_fold *f, uint64_t id, const Weir__Chapte
     return recording_put_chapter(f, id, chapter->at_ms, chapter->title, "");
 }
 
+static int set_description_or_cover(struct lifecycle_fold *f, const Weir__Upload *u,
+                                    const Weir__UploadMedia *m)
+{
+    Weir__RecordingDetails details = WEIR__RECORDING_DETAILS__INIT;
+    Weir__RecordingEdit edit = WEIR__RECORDING_EDIT__INIT;
+    details.description = m->description;
+    details.image = m->cover;
+    edit.details = &details;
+    edit.which = m->cover != 0 ? DETAIL_THUMBNAIL : DETAIL_DESCRIPTION;
+    if (fold_rules(f->txn) < UPLOAD_DETAILS_RULES ||
+        !recording_edit_valid(&edit, f->record->append_ms)) {
+        return VERDICT_MALFORMED;
+    }
+    return (u->given & edit.which) != 0 ? VERDICT_OK : recording_store_details(f, m->id, &edit);
+}
+
 int upload_fold_contents(struct lifecycle_fold *f, Weir__Upload *u, const Weir__UploadMedia *m)
 {
     if (m->tags != NULL) {
@@ -76,7 +117,10 @@ int upload_fold_contents(struct lifecycle_fold *f, Weir__Upload *u, const Weir__
         return set_audio_track(f, u, m->audio_track);
     }
     if (m->chapter != NULL) {
-        return add_chapter(f, m->id, m->chapter);
+        return (u->given & DETAIL_CHAPTERS) != 0 ? VERDICT_OK : add_chapter(f, m->id, m->chapter);
+    }
+    if (m->description[0] != '\0' || m->cover != 0) {
+        return set_description_or_cover(f, u, m);
     }
     return m->captions != NULL ? captions_fold_converted(f, m->id, m->captions) : VERDICT_MALFORMED;
 }

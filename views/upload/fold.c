@@ -1,5 +1,6 @@
 #include <sys/param.h>
 
+#include "views/recording/details.h"
 #include "views/upload/priv.h"
 
 #define SWEEP_PIECES 256 /* between searches for the files of failed requests */
@@ -60,12 +61,17 @@ static int check_creation(struct lifecycle_fold *f, const Weir__UploadCreate *m)
     if (m->id == 0 || m->length == 0 || m->length > UPLOAD_LENGTH_MAX || m->segment_ms == 0 ||
         !text_valid_within(m->title, LIFECYCLE_TITLE_MAX) ||
         !text_valid_within(m->metadata, UPLOAD_METADATA_MAX) ||
-        !text_valid_within(m->ladder, UPLOAD_LADDER_MAX)) {
+        !text_valid_within(m->ladder, UPLOAD_LADDER_MAX) || !upload_edit_valid(f, m->edit)) {
         return VERDICT_MALFORMED;
     }
     int rc = recording_load(f->txn, f->name, m->id, &known);
     if (rc != WEIR_ENOTFOUND) {
         return rc == 0 ? VERDICT_DUPLICATE : rc;
+    }
+    rc = upload_source_check(
+        f, m); /* before the limits, so that a repeat always learns of the first */
+    if (rc != VERDICT_OK) {
+        return rc;
     }
     rc = upload_count_open(f->txn, f->name, &room);
     return rc == 0 ? (int)upload_room_check(&room, m->length) : rc;
@@ -96,11 +102,26 @@ static int add_broadcast(struct lifecycle_fold *f, uint64_t id)
     return rc == 0 ? view_put_number(f->txn, order, (int64_t)id) : rc;
 }
 
+/* Each piece rewrites the upload's state, so the details go to the recording's tables at once. */
+static int move_details(struct lifecycle_fold *f, Weir__Upload *u)
+{
+    const Weir__RecordingEdit *edit = u->created->edit;
+    u->created->edit = NULL;
+    u->given = edit != NULL ? edit->which : 0;
+    const int rc = upload_store_edit(f, u->created->id, edit);
+    return rc == 0 ? upload_source_add(f, u->created) : rc;
+}
+
 int upload_fold_create(struct lifecycle_fold *f, const Weir__UploadCreate *m)
 {
     Weir__Upload u = WEIR__UPLOAD__INIT;
     Weir__UploadCreate created = *m;
-    int rc = check_creation(f, m);
+    if (fold_rules(f->txn) < UPLOAD_DETAILS_RULES) {
+        created.edit = NULL;
+        created.source = message_text("");
+        created.pending = 0;
+    }
+    int rc = check_creation(f, &created);
     if (rc == VERDICT_OK && m->original_id != 0 && knows_contents(f)) {
         rc = check_original(f, m);
         u.offset = m->length;
@@ -113,6 +134,9 @@ int upload_fold_create(struct lifecycle_fold *f, const Weir__UploadCreate *m)
     u.created = &created;
     u.created_ms = f->record->append_ms;
     rc = add_broadcast(f, m->id);
+    if (rc == 0) {
+        rc = move_details(f, &u);
+    }
     return rc == 0 ? save(f, &u) : rc;
 }
 
@@ -241,6 +265,9 @@ static int finish(struct lifecycle_fold *f, Weir__Upload *u, const Weir__UploadE
         return rc;
     }
     rc = lifecycle_store_info(f, &info, u->created_ms);
+    if (rc == VERDICT_OK && (u->given & DETAIL_CHAPTERS) != 0) {
+        rc = recording_drop_late_chapters(f, u->created->id);
+    }
     if (rc != VERDICT_OK) {
         return rc;
     }

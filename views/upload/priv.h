@@ -20,8 +20,20 @@ int upload_on_cut(struct lifecycle_fold *f, uint64_t id);
 /* Unlike other changes of an upload, this leaves its task alone. */
 int upload_put(struct lifecycle_fold *f, const Weir__Upload *u);
 bool upload_losses_valid(Weir__UploadLoss *const *losses, size_t n);
-/* For a record with tags, an audio track, a chapter or captions. */
+/* For a record with tags, an audio track, a chapter, captions, a description or a cover. */
 int upload_fold_contents(struct lifecycle_fold *f, Weir__Upload *u, const Weir__UploadMedia *m);
+/* These two are for the details that come with a creation. `edit` may be NULL. */
+bool upload_edit_valid(const struct lifecycle_fold *f, const Weir__RecordingEdit *edit);
+int upload_store_edit(struct lifecycle_fold *f, uint64_t id, const Weir__RecordingEdit *edit);
+
+/* --- sources.c --- */
+
+/* VERDICT_EXISTS: another broadcast of the channel has its source. */
+int upload_source_check(struct lifecycle_fold *f, const Weir__UploadCreate *m);
+int upload_source_add(struct lifecycle_fold *f, const Weir__UploadCreate *m);
+/* Before the broadcast's entries are deleted. */
+int upload_source_on_delete(const struct recording *r);
+int upload_source_fold_progress(struct lifecycle_fold *f, const Weir__SourceProgress *m);
 
 /* --- query.c --- */
 

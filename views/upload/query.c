@@ -23,6 +23,7 @@ static void describe_contents(const Weir__Upload *u, struct upload *ret)
 {
     ret->file_id = u->created->original_id != 0 ? u->created->original_id : u->created->id;
     ret->audio_track = u->created->audio_track;
+    ret->given = u->given;
     ret->has_losses = u->n_losses > 0;
     ret->keeps_original = u->keeps_original;
     ret->has_dropped_original = u->has_dropped_original;
@@ -66,6 +67,7 @@ static int describe(struct fold_txn *txn, const char *channel, const Weir__Uploa
     text_copy(ret->title, sizeof(ret->title), u->created->title);
     text_copy(ret->metadata, sizeof(ret->metadata), u->created->metadata);
     text_copy(ret->ladder, sizeof(ret->ladder), u->created->ladder);
+    text_copy(ret->source, sizeof(ret->source), u->created->source);
     text_copy(ret->reason, sizeof(ret->reason), u->reason);
     text_copy(ret->message, sizeof(ret->message), u->message);
     describe_contents(u, ret);

@@ -11,3 +11,12 @@ TABLE(upload_pieces, "P", "A piece of an unfinished upload, or of a kept origina
       .key = {CHANNEL_PART, BROADCAST_PART, PART("offset", U64)},
       .value = AS_CUSTOM("u8 1, " OBJECT_LAYOUT), .with_channel = ERASED_BY("upload_end"),
       .with_broadcast = DELETED(AT_ONCE), .media = {FILES_OBJECT, FILES_TEMPORARY, 5});
+
+TABLE(recording_sources, "Nr", "Where an upload comes from, and what its import has left to do.",
+      .key = {CHANNEL_PART, BROADCAST_PART}, .value = AS_MESSAGE(recording_source),
+      .with_channel = ERASED_BY("broadcast_delete"), .exported_as = "broadcasts",
+      .with_broadcast = DELETED(AT_ONCE));
+
+TABLE(source_index, "Ni", "An index of a channel's uploads by their sources.",
+      .key = {CHANNEL_PART, PART("source", TEXT)}, .value = AS_NUMBER("the broadcast"),
+      .with_channel = ERASED_BY("broadcast_delete"));

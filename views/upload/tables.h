@@ -4,6 +4,6 @@
 
 #include "views/schema/table.h"
 
-extern const struct view_table upload_states, upload_pieces;
+extern const struct view_table upload_states, upload_pieces, recording_sources, source_index;
 
 #endif

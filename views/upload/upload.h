@@ -19,10 +19,12 @@
 
 #include "base/text/cues.h"
 #include "views/recording/recording.h"
+#include "views/upload/sources.h"
 
 #define UPLOAD_RULES           VIEW_RULES_14
 #define UPLOAD_CONTENTS_RULES  VIEW_RULES_15 /* losses, originals, tags, chapters and captions */
 #define UPLOAD_ALLOWANCE_RULES VIEW_RULES_16 /* originals have an allowance beside the quota */
+#define UPLOAD_DETAILS_RULES   VIEW_RULES_16 /* sources, given details, descriptions and covers */
 #define UPLOADS_OPEN_MAX       20            /* unfinished ones of a channel */
 #define UPLOAD_PIECES_MAX      65536
 #define UPLOAD_PIECE_MAX       (2U << 20)
@@ -78,7 +80,8 @@ struct upload {
     bool adapts_timing;
     uint32_t percent; /* of the conversion */
     char title[LIFECYCLE_TITLE_MAX + 1], metadata[UPLOAD_METADATA_MAX + 1];
-    char ladder[UPLOAD_LADDER_MAX + 1];
+    char ladder[UPLOAD_LADDER_MAX + 1], source[UPLOAD_SOURCE_MAX + 1];
+    uint32_t given; /* DETAIL_x: these came with its creation, so the file's are ignored */
     /* Of a refusal, or a warning about one that is done. */
     char reason[UPLOAD_REASON_MAX + 1], message[UPLOAD_MESSAGE_MAX + 1];
     uint64_t file_id;     /* the upload that has its pieces; usually itself */

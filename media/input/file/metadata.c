@@ -6,6 +6,8 @@
 #include <sys/param.h>
 
 #include "base/text/utf8.h"
+#include "media/image/artwork.h"
+#include "media/image/picture_frame.h"
 #include "media/text/encoding.h"
 #include "media/text/language.h"
 
@@ -44,22 +46,53 @@ static void shorten_title(const char *given, char ret_title[CUE_TEXT_MAX + 1])
     (void)cue_text_clean(line, ret_title);
 }
 
-/* AVI, WAV and ID3v1 have the code page of the computer that wrote them. */
-static void clean_title(const char *given, char ret_title[CUE_TEXT_MAX + 1])
+/* AVI, WAV and ID3v1 have the code page of the computer that wrote them. The result is `given`, ""
+ * or in `decoded`, which has the first `max` bytes. */
+static const char *as_utf8(const char *given, size_t max, struct bytes *decoded)
 {
     if (utf8_valid(given, strlen(given))) {
-        shorten_title(given, ret_title);
-        return;
+        return given;
     }
-    const struct cursor text = {.data = (const uint8_t *)given,
-                                .len = strnlen(given, (size_t)FILE_TITLE_MAX)};
+    const struct cursor text = {.data = (const uint8_t *)given, .len = strnlen(given, max)};
     const char *encoding = NULL;
+    const bool is_decoded = code_pages.n > 0 && encoding_decode(&code_pages, "und", text, decoded,
+                                                                &encoding, NULL) == 0;
+    return is_decoded ? (const char *)decoded->data : "";
+}
+
+static void clean_title(const char *given, char ret_title[CUE_TEXT_MAX + 1])
+{
     struct bytes decoded;
     bytes_init(&decoded, WIRE_PAYLOAD_MAX);
-    const bool is_decoded = code_pages.n > 0 && encoding_decode(&code_pages, "und", text, &decoded,
-                                                                &encoding, NULL) == 0;
-    shorten_title(is_decoded ? (const char *)decoded.data : "", ret_title);
+    shorten_title(as_utf8(given, (size_t)FILE_TITLE_MAX, &decoded), ret_title);
     bytes_close(&decoded);
+}
+
+/* With plain line feeds, and without blanks around it. */
+static void shorten_description(const char *given, char ret_text[FILE_DESCRIPTION_MAX + 1])
+{
+    given += strspn(given, " \t\r\n");
+    size_t left = strlen(given), len = 0;
+    for (unsigned i = 0; left > 0 && i < FILE_DESCRIPTION_POINTS; i++) {
+        const size_t n = strncmp(given, "\r\n", 2) == 0 ? 2 : utf8_length(given, left);
+        if (n == 0) {
+            break;
+        }
+        if (*given == '\r') {
+            ret_text[len++] = '\n';
+        } else if (file_description_allows(utf8_code_point(given, n))) {
+            memcpy(ret_text + len, given, n);
+            len += n;
+        } else {
+            ret_text[len++] = ' ';
+        }
+        given += n;
+        left -= n;
+    }
+    while (len > 0 && (ret_text[len - 1] == ' ' || ret_text[len - 1] == '\n')) {
+        len--;
+    }
+    ret_text[len] = '\0';
 }
 
 bool file_language_of(const AVStream *stream, char ret_tag[CUE_LANGUAGE_MAX + 1])
@@ -155,12 +188,46 @@ static void put_audio_track(struct bytes *out, const struct file_selection *s,
     file_put_audio_track(out, &m);
 }
 
+/* MP4 has a short and a long one. The tag `comment` often has a URL, or the name of a program. */
+static void put_description(struct bytes *out, const struct file_container *c)
+{
+    const char *description = tag_of(c, "description"), *synopsis = tag_of(c, "synopsis");
+    const char *longer = strlen(synopsis) > strlen(description) ? synopsis : description;
+    char text[FILE_DESCRIPTION_MAX + 1];
+    struct bytes decoded;
+    bytes_init(&decoded, WIRE_PAYLOAD_MAX);
+    shorten_description(as_utf8(longer, (size_t)FILE_DESCRIPTION_MAX, &decoded), text);
+    bytes_close(&decoded);
+    if (text[0] != '\0') {
+        file_put_description(out, text);
+    }
+}
+
+void file_cover_put(struct bytes *out, const struct file_demux *d)
+{
+    const AVStream *cover = file_demux_cover(d);
+    if (cover == NULL) {
+        return;
+    }
+    const uint8_t *data = cover->attached_pic.data;
+    const size_t len = (size_t)cover->attached_pic.size;
+    struct bytes webp;
+    bytes_init(&webp, WIRE_PAYLOAD_MAX);
+    /* The bytes choose the decoder, but only the stream's codec has passed the allowlist. */
+    if (picture_kind(data, len) == cover->codecpar->codec_id &&
+        artwork_convert_offline(data, len, &webp) == 0) {
+        file_put_cover(out, &webp);
+    }
+    bytes_close(&webp);
+}
+
 void file_metadata_put(struct bytes *out, const struct file_demux *d)
 {
     const AVFormatContext *format = d->container.format;
     char title[CUE_TEXT_MAX + 1];
     clean_title(tag_of(&d->container, "title"), title);
     file_put_tags(out, &(struct file_tags){date_ms_of(&d->container), title});
+    put_description(out, &d->container);
     for (unsigned i = 0; i < format->nb_streams; i++) {
         if (d->selection.audio_numbers[i] != 0) {
             put_audio_track(out, &d->selection, format->streams[i]);

@@ -1,5 +1,5 @@
-/* A file's date, title, audio tracks and chapters, as frames of wire.h. Errors stick in `out`.
- * Inside the sandbox. */
+/* A file's date, title, description, cover, audio tracks and chapters, as frames of wire.h. Errors
+ * stick in `out`. Inside the sandbox. */
 #ifndef MEDIA_INPUT_FILE_METADATA_H
 #define MEDIA_INPUT_FILE_METADATA_H
 
@@ -7,8 +7,10 @@
 
 /* For titles that are not UTF-8, which are otherwise dropped. Call it once, before the sandbox. */
 void file_metadata_load_code_pages(void);
-/* TAGS, and each AUDIO. `d` has read the whole file. */
+/* TAGS, any DESCRIPTION, and each AUDIO. `d` has read the whole file. */
 void file_metadata_put(struct bytes *out, const struct file_demux *d);
+/* COVER, if the file has one that can be read. */
+void file_cover_put(struct bytes *out, const struct file_demux *d);
 /* Each CHAPTER. Returns how many are left out. */
 uint32_t file_chapters_put(struct bytes *out, const AVFormatContext *format,
                            const struct file_survey *survey);

@@ -466,6 +466,9 @@ int file_survey(const struct file_source *source, const struct file_job *job,
     if (rc == 0 && metadata != NULL) {
         file_metadata_put(metadata, &d);
     }
+    if (rc == 0 && metadata != NULL && t.s.has_video) { /* else its frames show the cover */
+        file_cover_put(metadata, &d);
+    }
     if (rc == 0) {
         *ret_survey = t.s;
     }

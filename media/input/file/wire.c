@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/text/utf8.h"
+#include "media/image/artwork.h"
 
 #define NUMBER_SIZE sizeof(uint64_t)
 
@@ -195,6 +196,54 @@ int file_get_tags(const struct wire_frame *f, struct file_tags *ret)
     }
     *ret = m;
     return 0;
+}
+
+static bool is_description(const char *text)
+{
+    size_t n_points = 0;
+    for (size_t left = strlen(text); left > 0; n_points++) {
+        const size_t n = utf8_length(text, left);
+        if (n == 0 || !file_description_allows(utf8_code_point(text, n))) {
+            return false;
+        }
+        text += n;
+        left -= n;
+    }
+    return n_points > 0 && n_points <= FILE_DESCRIPTION_POINTS;
+}
+
+void file_put_description(struct bytes *out, const char *text)
+{
+    size_t at = begin(out, FILE_DESCRIPTION);
+    put_text(out, text);
+    wire_seal(out, at);
+}
+
+int file_get_description(const struct wire_frame *f, const char **ret_text)
+{
+    struct cursor c;
+    cursor_init(&c, f->payload, f->len);
+    const char *text = take_text(&c, f);
+    if (!is_description(text)) {
+        return WEIR_EPROTO;
+    }
+    *ret_text = text;
+    return 0;
+}
+
+void file_put_cover(struct bytes *out, const struct bytes *webp)
+{
+    size_t at = begin(out, FILE_COVER);
+    bytes_put(out, webp->data, webp->len);
+    wire_seal(out, at);
+}
+
+int file_check_cover(const struct wire_frame *f)
+{
+    const size_t header_size = 12;
+    const bool is_webp = f->len > header_size && memcmp(f->payload, "RIFF", 4) == 0 &&
+                         memcmp(f->payload + 8, "WEBP", 4) == 0;
+    return is_webp && f->len <= ARTWORK_RESULT_MAX ? 0 : WEIR_EPROTO;
 }
 
 void file_put_audio_track(struct bytes *out, const struct file_audio_track *m)

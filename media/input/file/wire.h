@@ -16,13 +16,16 @@
  *   72 CHAPTER    process  8 start in ms, the title
  *   73 SUBTITLES  process  the language, then a list of cues (base/text/cues.h)
  *   74 LOSSES     process  for each kind: 4 amount, 4 start in ms, 4 end in ms
+ *   75 DESCRIPTION process the text
+ *   76 COVER      process  a WebP image, as media/image/artwork.h makes it
  *
- * A title or a language ends with a NUL. Times count from the start of the recording.
+ * A title, a description or a language ends with a NUL. Times count from the recording's start.
  *
  * The node begins with JOB or PROBE. The only reply to PROBE is REFUSAL, or END if the file may be
- * usable. After JOB, each run sends PLAN, TAGS and all AUDIO before its first PART, and all CHAPTER
- * and SUBTITLES after its last one. LOSSES replaces the previous one. It precedes the PART with
- * the loss, so a node that stores both together can give it to the next run.
+ * usable. After JOB, each run sends PLAN, TAGS, all AUDIO, and any DESCRIPTION and COVER before its
+ * first PART, and all CHAPTER and SUBTITLES after its last one. LOSSES replaces the previous one.
+ * It precedes the PART with the loss, so a node that stores both together can give it to the next
+ * run.
  *
  * Pure. Errors of `put` stick in `out`; `get` returns 0 or WEIR_EPROTO. */
 #ifndef MEDIA_INPUT_FILE_WIRE_H
@@ -31,16 +34,18 @@
 #include "base/text/cues.h"
 #include "media/intake/plan.h"
 
-#define FILE_LADDER_SIZE      256
-#define FILE_SEGMENT_MS_MAX   10000
-#define FILE_HOURS_MAX        24
-#define FILE_HZ               INT64_C(90000)
-#define FILE_TICKS_MAX        (FILE_HZ * 3600 * FILE_HOURS_MAX)
-#define FILE_TITLE_POINTS     140
-#define FILE_TITLE_MAX        (4 * FILE_TITLE_POINTS)
-#define FILE_AUDIO_TRACKS_MAX 32
-#define FILE_CHAPTERS_MAX     200
-#define FILE_SUBTITLES_MAX    16
+#define FILE_LADDER_SIZE        256
+#define FILE_SEGMENT_MS_MAX     10000
+#define FILE_HOURS_MAX          24
+#define FILE_HZ                 INT64_C(90000)
+#define FILE_TICKS_MAX          (FILE_HZ * 3600 * FILE_HOURS_MAX)
+#define FILE_TITLE_POINTS       140
+#define FILE_TITLE_MAX          (4 * FILE_TITLE_POINTS)
+#define FILE_DESCRIPTION_POINTS 5000
+#define FILE_DESCRIPTION_MAX    (4 * FILE_DESCRIPTION_POINTS)
+#define FILE_AUDIO_TRACKS_MAX   32
+#define FILE_CHAPTERS_MAX       200
+#define FILE_SUBTITLES_MAX      16
 
 #define FILE_PROBE_ARGUMENT "probe" /* of a process that gets FILE_PROBE */
 
@@ -58,6 +63,8 @@ enum file_wire_type {
     FILE_CHAPTER,
     FILE_SUBTITLES,
     FILE_LOSSES,
+    FILE_DESCRIPTION,
+    FILE_COVER,
 };
 
 /* What the file has, and the recording lacks. The numbers are permanent. */
@@ -102,6 +109,12 @@ struct file_tags {
     int64_t date_ms; /* since 1970; 0: unknown; it may be in the future */
     const char *title;
 };
+
+/* A description may have the marks of writing direction, unlike a title. */
+static inline bool file_description_allows(uint32_t code_point)
+{
+    return code_point == '\n' || (code_point >= ' ' && code_point <= '~') || code_point >= 0xa0;
+}
 
 struct file_audio_track {
     uint8_t number; /* from 1 */
@@ -148,6 +161,8 @@ void file_put_audio_track(struct bytes *out, const struct file_audio_track *m);
 void file_put_chapter(struct bytes *out, const struct file_chapter *m);
 void file_put_subtitles(struct bytes *out, const struct file_subtitles *m);
 void file_put_losses(struct bytes *out, const struct file_losses *m);
+void file_put_description(struct bytes *out, const char *text);
+void file_put_cover(struct bytes *out, const struct bytes *webp);
 
 int file_get_job(const struct wire_frame *f, struct file_job *ret);
 int file_get_plan(const struct wire_frame *f, struct file_plan *ret);
@@ -158,5 +173,9 @@ int file_get_audio_track(const struct wire_frame *f, struct file_audio_track *re
 int file_get_chapter(const struct wire_frame *f, struct file_chapter *ret);
 int file_get_subtitles(const struct wire_frame *f, struct file_subtitles *ret);
 int file_get_losses(const struct wire_frame *f, struct file_losses *ret);
+/* The text is borrowed. It is not empty, and has no control characters but line feeds. */
+int file_get_description(const struct wire_frame *f, const char **ret_text);
+/* The payload is the image. */
+int file_check_cover(const struct wire_frame *f);
 
 #endif

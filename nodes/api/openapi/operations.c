@@ -495,6 +495,9 @@ static const struct operation uploads[] = {
     OPERATION("POST", "/api/channels/NAME/uploads/ID/original", "convertOriginal",
               .headers = HEADERS_TUS_CONVERT),
     OPERATION("DELETE", "/api/channels/NAME/uploads/ID/original", "deleteOriginal"),
+    OPERATION("POST", "/api/channels/NAME/imports", "createImport"),
+    OPERATION("GET", "/api/channels/NAME/imports", "listImports"),
+    OPERATION("DELETE", "/api/channels/NAME/imports/pending", "finishImportSteps"),
     {0},
 };
 

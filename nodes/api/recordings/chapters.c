@@ -56,9 +56,8 @@ static void refuse_entries(struct api_request *req, json_t *numbers, const char 
 
 /* False: the request was answered. */
 static bool add_lines(struct api_request *req, struct chapter_list *list, char *const *lines,
-                      size_t n)
+                      size_t n, int64_t end_ms)
 {
-    const int64_t end_ms = details_length_ms(req);
     const char *first_fault = NULL;
     json_t *invalid = json_array();
     for (size_t i = 0; i < n; i++) {
@@ -82,21 +81,27 @@ static int compare_starts(const void *a, const void *b)
     return (first->at_ms > second->at_ms) - (first->at_ms < second->at_ms);
 }
 
-static void put_chapters(struct api_request *req)
+bool details_read_chapters(struct api_request *req, int64_t end_ms, Weir__RecordingEdit *m)
 {
     char *lines[DETAILS_CHAPTERS_MAX];
     const size_t n = api_texts(req, "chapters", lines);
     struct chapter_list *list = api_alloc(req, sizeof(*list));
-    Weir__RecordingEdit *m = details_edit_new(req);
-    if (list == NULL || m == NULL || !details_require_ended(req) ||
-        !add_lines(req, list, lines, n)) {
-        return;
+    if (list == NULL || !add_lines(req, list, lines, n, end_ms)) {
+        return false;
     }
     qsort(list->items, list->n, sizeof(list->items[0]), compare_starts);
-    m->which = DETAIL_CHAPTERS;
+    m->which |= DETAIL_CHAPTERS;
     m->chapters = list->sorted;
     m->n_chapters = list->n;
-    if (details_submit(req, m)) {
+    return true;
+}
+
+static void put_chapters(struct api_request *req)
+{
+    Weir__RecordingEdit *m = details_edit_new(req);
+    (void)api_check_limits(req, "chapters"); /* this error precedes those about the video */
+    if (m != NULL && details_require_ended(req) &&
+        details_read_chapters(req, details_length_ms(req), m) && details_submit(req, m)) {
         api_reply(req, 200, JSON_OBJECT(JSON_TEXT("broadcast", req->id)));
     }
 }

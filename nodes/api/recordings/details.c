@@ -12,13 +12,16 @@
 #include "nodes/services/video/recording_json.h"
 #include "nodes/services/video/thumbnail.h"
 #include "views/text.h"
+#include "views/upload/sources.h"
 
 json_t *details_export_json(struct recording *r)
 {
     Weir__RecordingDetails *d = NULL;
     char thumbnail[THUMBNAIL_PATH_SIZE];
     uint64_t n_views = 0;
-    if (recording_details_get(r, &d) != 0 || recording_views(r, &n_views) != 0) {
+    const char *source = "";
+    if (recording_details_get(r, &d) != 0 || recording_views(r, &n_views) != 0 ||
+        upload_source_of_recording(r, &source) != 0) {
         return NULL;
     }
     const bool is_chosen = (d->has_frame || d->image != 0) && thumbnail_path(r, d, thumbnail);
@@ -27,6 +30,7 @@ json_t *details_export_json(struct recording *r)
         JSON_TAKE("chapters", recording_chapters_json(r)),
         JSON_TEXT_IF_ANY("description", d->description[0] != '\0' ? d->description : NULL),
         JSON_TEXT_IF_ANY("thumbnail", is_chosen ? thumbnail : NULL),
+        JSON_TEXT_IF_ANY("source", source[0] != '\0' ? source : NULL),
         JSON_WHEN(n_views > 0, JSON_INT("video_views", n_views)));
 }
 
@@ -158,6 +162,17 @@ static void read_date(struct api_request *req, Weir__RecordingEdit *m)
     }
 }
 
+void details_read_texts(struct api_request *req, Weir__RecordingEdit *m)
+{
+    if (api_has(req, "date")) {
+        read_date(req, m);
+    }
+    if (api_has(req, "description")) {
+        m->which |= DETAIL_DESCRIPTION;
+        m->details->description = details_read_description(req);
+    }
+}
+
 static bool has_frame_at(struct api_request *req, int64_t position_ms)
 {
     struct recording r;
@@ -186,13 +201,7 @@ static void put_details(struct api_request *req)
         return;
     }
     (void)api_text(req, "title"); /* nothing is stored if any field is invalid */
-    if (api_has(req, "date")) {
-        read_date(req, m);
-    }
-    if (api_has(req, "description")) {
-        m->which |= DETAIL_DESCRIPTION;
-        m->details->description = details_read_description(req);
-    }
+    details_read_texts(req, m);
     if (api_has(req, "thumbnail_ms")) {
         read_frame(req, m);
     }
@@ -213,8 +222,8 @@ static void put_details(struct api_request *req)
 }
 
 static const struct field details_fields[] = {
-    OPTIONAL("title", TEXT, .max = TITLE_POINTS_MAX, PRINTABLE),
-    OPTIONAL("date", STRING, .max = 32),
+    TITLE_FIELD,
+    DATE_FIELD,
     DESCRIPTION_FIELD,
     OPTIONAL("thumbnail_ms", INTEGER, .max = RECORDING_MS_MAX),
     {0},

@@ -6,10 +6,17 @@
 #include "views/recording/details.h"
 
 #define TITLE_POINTS_MAX  140
+#define TITLE_FIELD       OPTIONAL("title", TEXT, .max = TITLE_POINTS_MAX, PRINTABLE)
+#define DATE_FIELD        OPTIONAL("date", STRING, .max = 32)
 #define DESCRIPTION_FIELD OPTIONAL("description", TEXT, .max = DETAILS_DESCRIPTION_POINTS)
 
 /* The field `description`, with plain line feeds and without blanks around it. */
 char *details_read_description(struct api_request *req);
+/* Adds the fields `date` and `description` to an edit, if they are given. */
+void details_read_texts(struct api_request *req, Weir__RecordingEdit *m);
+/* Adds the field `chapters`, of which none may start after `end_ms`. False: the request was
+ * answered. In chapters.c. */
+bool details_read_chapters(struct api_request *req, int64_t end_ms, Weir__RecordingEdit *m);
 /* False: it is missing or still running, and the request was answered. */
 bool details_require_ended(struct api_request *req);
 /* With its cuts. 0: the request was answered. */

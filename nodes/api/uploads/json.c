@@ -139,6 +139,7 @@ json_t *upload_json(const char *channel, const struct upload *u)
         JSON_TEXT("metadata", u->metadata), JSON_INT("length", u->length),
         JSON_INT("offset", u->offset), JSON_INT("percent", u->percent),
         JSON_INT("created_ms", u->created_ms),
+        JSON_TEXT_IF_ANY("source", u->source[0] != '\0' ? u->source : NULL),
         JSON_TAKE("expires_ms", u->expires_ms != 0 ? json_integer(u->expires_ms) : json_null()));
     if (json_object_update_new(json, result_json(u)) != 0 ||
         json_object_update_new(json, original_json(channel, u)) != 0) {

@@ -3,22 +3,18 @@
 #include <assert.h>
 #include <inttypes.h>
 #include <string.h>
-#include <sys/param.h>
 #include <time.h>
 
 #include "base/crc32c.h"
 #include "base/text/strbuf.h"
 #include "net/http/preflight.h"
-#include "nodes/api/budget/budget.h"
 #include "nodes/api/limits.h"
+#include "nodes/api/uploads/creation.h"
 #include "nodes/api/uploads/download.h"
 #include "nodes/api/uploads/json.h"
 #include "nodes/api/uploads/probe.h"
 #include "nodes/runtime/channel_owner.h"
 #include "nodes/runtime/json/build.h"
-#include "nodes/site/site_limits.h"
-#include "nodes/site/stream_settings.h"
-#include "views/accounts/audience.h"
 #include "views/upload/metadata.h"
 
 #define TUS_VERSION  "1.0.0"
@@ -26,15 +22,8 @@
 #define PIECE_TYPE   "application/offset+octet-stream"
 #define HEADERS_SIZE (UPLOAD_METADATA_MAX + 512)
 #define LISTED_MAX   100 /* refused ones, or those with a warning */
-#define MIB          (1U << 20)
 
 static_assert(HTTP_PIECE_BYTES <= UPLOAD_PIECE_MAX, "a piece of a request is one of the file");
-static_assert(CONFIG_LADDER_MAX <= UPLOAD_LADDER_MAX + 1, "any ladder fits into the record");
-
-static uint64_t length_max(const struct node *node)
-{
-    return (uint64_t)node->config->upload_max_mib * MIB;
-}
 
 /* --- Requests and answers; false: the request was answered --- */
 
@@ -132,117 +121,29 @@ static void reply_upload(struct api_request *req, int status)
 
 /* --- Creation --- */
 
-struct creation {
-    Weir__UploadCreate record;
-    uint64_t originals_bytes;
-    struct stream_settings settings;
-    struct upload_metadata parsed;
-    char metadata[UPLOAD_METADATA_MAX + 1];
-};
-
-static bool require_room(struct api_request *req, const struct creation *c, enum verdict verdict)
-{
-    if (verdict == VERDICT_RATE) {
-        api_error(req, 403, "too_many_uploads",
-                  "%s has %d unfinished uploads; wait for one, or cancel one", req->name,
-                  UPLOADS_OPEN_MAX);
-    } else if (verdict == VERDICT_LIMIT && c->originals_bytes > 0) {
-        api_error(req, 413, "quota",
-                  "the file does not fit beside %" PRIu64 " MiB of kept originals; accept "
-                  "incomplete recordings, or delete recordings and empty the trash",
-                  howmany(c->originals_bytes, MIB));
-    } else if (verdict == VERDICT_LIMIT) {
-        api_error(req, 413, "quota",
-                  "the file has %" PRIu64 " MiB, and %s has %" PRIu64
-                  " MiB left for all its uploads; delete recordings first",
-                  howmany(c->record.length, MIB), req->name, c->record.room_bytes / MIB);
-    }
-    return !req->answered;
-}
-
-/* The audience comes first, so no failure leaves a public recording. */
-static bool submit_creation(struct api_request *req, const struct creation *c)
-{
-    const Weir__AudienceSet begun = audience_of_draft(req->name, c->record.id, DRAFT_BEGUN);
-    if (!api_require_rules(req, VIEW_ACCOUNTS, req->name, AUDIENCE_RULES) ||
-        !api_submit(req, "audience", VIEW_ACCOUNTS, req->name, &begun.base, 0) ||
-        !api_submit(req, "upload", VIEW_LIFECYCLE, req->name, &c->record.base,
-                    ACCEPT(RATE) | ACCEPT(LIMIT) | ACCEPT(DUPLICATE) | ACCEPT(NOT_FOUND))) {
-        return false;
-    }
-    const enum verdict verdict = req->verdict;
-    if (verdict == VERDICT_OK || verdict == VERDICT_DUPLICATE) {
-        return true;
-    }
-    const Weir__AudienceSet dropped = audience_of_draft(req->name, c->record.id, DRAFT_DROPPED);
-    return api_submit(req, "audience", VIEW_ACCOUNTS, req->name, &dropped.base, 0) &&
-           require_room(req, c, verdict);
-}
-
 static bool read_creation(struct api_request *req, struct creation *c)
 {
     const char *metadata = api_header(req, "Upload-Metadata");
     const char *deferral = api_header(req, "Upload-Defer-Length");
-    weir__upload_create__init(&c->record);
     if (!require_version(req, false) || !read_number(req, "Upload-Length", &c->record.length)) {
         return false;
     }
-    if (length_max(req->node) == 0) {
-        api_error(req, 403, "uploads_off", "this site takes no uploads (upload.max_mib)");
-    } else if (deferral != NULL && strcmp(deferral, "1") != 0) {
+    if (deferral != NULL && strcmp(deferral, "1") != 0) {
         api_error(req, 400, "malformed", "Upload-Defer-Length: send only Upload-Length");
-    } else if (c->record.length == 0) {
-        api_error(req, 400, "empty", "the file is empty");
-    } else if (c->record.length > length_max(req->node)) {
-        api_error(req, 413, "file_too_big",
-                  "the file has %" PRIu64 " MiB; this site takes up to %" PRIu32
-                  " MiB (upload.max_mib)",
-                  howmany(c->record.length, MIB), req->node->config->upload_max_mib);
-    } else if (metadata != NULL && (!upload_metadata_parse(metadata, &c->parsed) ||
-                                    !str_copy(c->metadata, sizeof(c->metadata), metadata))) {
-        api_error(req, 400, "malformed",
-                  "Upload-Metadata: expected keys with values in base64, up to %d bytes",
+    }
+    if (creation_check_length(req, c) &&
+        !creation_take_metadata(req, c, metadata != NULL ? metadata : "")) {
+        api_error(req, 400, "malformed", "Upload-Metadata: " CREATION_METADATA_RULE,
                   UPLOAD_METADATA_MAX);
     }
-    c->record.title = c->parsed.title;
-    c->record.prefers_file_title =
-        upload_metadata_prefers_tag(&c->parsed) &&
-        views_support(req->views, VIEW_LIFECYCLE, req->name, UPLOAD_CONTENTS_RULES);
-    c->record.metadata = c->metadata;
     return !req->answered;
-}
-
-static void create(struct api_request *req, struct creation *c)
-{
-    const struct config *config = req->node->config;
-    struct upload_room room;
-    if (!api_find_channel(req, NULL) ||
-        !api_require_rules(req, VIEW_LIFECYCLE, req->name, UPLOAD_RULES) ||
-        !api_check(req, upload_room(req->views, req->name, site_limits(req->node).quota_mib, &room),
-                   "storage")) {
-        return;
-    }
-    stream_settings_get(req->node, req->name, &c->settings);
-    stream_ladder_or_default(config, c->settings.ladder);
-    c->record.id = env_random_u64(req->node->env) | 1; /* never 0 */
-    c->record.keep_ms = config->upload_keep_ms;
-    c->record.room_bytes = room.bytes;
-    c->originals_bytes = room.originals;
-    c->record.ladder = c->settings.ladder;
-    c->record.adapts_timing = views_support(req->views, VIEW_LIFECYCLE, req->name, VIEW_RULES_15);
-    c->record.segment_ms = config->media_segment_ms;
-    (void)snprintf(req->id, sizeof(req->id), "%016" PRIx64, c->record.id);
-    if (require_room(req, c, upload_room_check(&room, c->record.length)) &&
-        budget_admit_upload(req, c->record.length) && submit_creation(req, c)) {
-        reply_upload(req, 201);
-    }
 }
 
 static void post_upload(struct api_request *req)
 {
-    struct creation c = {0};
-    if (read_creation(req, &c)) {
-        create(req, &c);
+    struct creation c = {.record = WEIR__UPLOAD_CREATE__INIT};
+    if (read_creation(req, &c) && creation_submit(req, &c)) {
+        reply_upload(req, 201);
     }
 }
 
@@ -420,7 +321,7 @@ static void get_uploads(struct api_request *req)
         api_reply(req, 200,
                   JSON_OBJECT(JSON_TAKE("uploads", list_json(req, add_unless_done)),
                               JSON_TAKE("warnings", list_json(req, add_warned)),
-                              JSON_INT("max_bytes", length_max(req->node))));
+                              JSON_INT("max_bytes", creation_length_max(req->node))));
     }
 }
 
@@ -436,7 +337,7 @@ static void serve_options(const struct endpoint_call *call)
         headers, sizeof(headers),
         EXPOSED "Access-Control-Allow-Origin: *\r\n"
                 "Tus-Extension: creation,expiration,termination\r\nTus-Max-Size: %" PRIu64 "\r\n",
-        length_max(api->node));
+        creation_length_max(api->node));
     http_respond(call->ex, 204, "", headers, NULL);
 }
 
@@ -523,7 +424,7 @@ static bool has_audio_track(const struct upload *u, uint32_t number)
 static void convert_original(struct api_request *req)
 {
     const uint32_t track = api_number(req, "audio_track", 0);
-    struct creation c = {0};
+    struct creation c = {.record = WEIR__UPLOAD_CREATE__INIT};
     struct lifecycle_info info;
     struct upload u;
     if (!find_original(req, &u) ||
@@ -535,12 +436,13 @@ static void convert_original(struct api_request *req)
         return;
     }
     upload_title_of_track(info.title, track, c.parsed.title);
-    weir__upload_create__init(&c.record);
     c.record.title = c.parsed.title;
     c.record.length = u.length;
     c.record.original_id = u.id;
     c.record.audio_track = track;
-    create(req, &c);
+    if (creation_submit(req, &c)) {
+        reply_upload(req, 201);
+    }
 }
 
 static int is_converting_file(void *id, const struct upload *u)

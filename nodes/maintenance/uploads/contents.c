@@ -5,8 +5,10 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/crc32c.h"
 #include "base/logging.h"
 #include "base/text/utf8.h"
+#include "nodes/services/video/thumbnail.h"
 #include "nodes/site/budget/storage.h"
 #include "proto/messages.h"
 #include "views/accounts/accounts.h"
@@ -17,10 +19,11 @@
 #include "views/upload/loss_note.h"
 #include "views/upload/metadata.h"
 
-#define RECORDS_MAX (1 + FILE_AUDIO_TRACKS_MAX + FILE_CHAPTERS_MAX + FILE_SUBTITLES_MAX)
+#define RECORDS_MAX (3 + FILE_AUDIO_TRACKS_MAX + FILE_CHAPTERS_MAX + FILE_SUBTITLES_MAX)
 
 static_assert((int)FILE_LOSS_KINDS == (int)UPLOAD_LOSS_KINDS, "both number the kinds alike");
 static_assert(FILE_AUDIO_TRACKS_MAX <= UPLOAD_TRACKS_MAX, "the fold accepts each track");
+static_assert(FILE_DESCRIPTION_POINTS <= DETAILS_DESCRIPTION_POINTS, "an editor can save it again");
 
 void contents_init(struct contents *c, struct task *t, const struct upload *upload)
 {
@@ -48,6 +51,28 @@ static int write_media(struct task *t, Weir__UploadMedia *m)
     m->id = t->id;
     m->epoch = t->epoch;
     return write_record(t, VIEW_LIFECYCLE, t->channel, &m->base);
+}
+
+/* Against the same weekly allowance as uploaded images and files with captions. */
+static int charge_log(struct task *t, size_t n_bytes, int64_t room_bytes)
+{
+    struct account_channel channel;
+    struct storage_subject subject;
+    int rc = accounts_channel(t->node->views, t->channel, &channel);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = storage_subject_of(t->node->views, channel.owner, &subject);
+    if (rc != 0) {
+        return rc;
+    }
+    if (!views_support(t->node->views, VIEW_ACCOUNTS, subject.text, RESERVATION_AMOUNT_RULES)) {
+        return WEIR_EUNAVAILABLE; /* the upgrade is being finalized */
+    }
+    const int64_t bytes_max =
+        storage_log_allowance(t->node, t->channel, storage_logged(t->node, &subject) + room_bytes);
+    const Weir__Reservation m = storage_log_record(t->node, &subject, (int64_t)n_bytes, bytes_max);
+    return write_record(t, VIEW_ACCOUNTS, m.subject, &m.base);
 }
 
 /* --- Until an upgrade is finalized --- */
@@ -162,29 +187,67 @@ static int take_chapter(const struct contents *c, const struct wire_frame *f)
     return write_media(c->task, &m);
 }
 
-/* --- Subtitles --- */
+/* --- The description and the cover --- */
 
-/* They count against the same weekly allowance as files with captions. */
-static int charge_subtitles(struct task *t, size_t n_bytes, int64_t room_bytes)
+static bool can_store_details(const struct task *t)
 {
-    struct account_channel channel;
-    struct storage_subject subject;
-    int rc = accounts_channel(t->node->views, t->channel, &channel);
-    if (rc != 0) {
-        return rc;
-    }
-    rc = storage_subject_of(t->node->views, channel.owner, &subject);
-    if (rc != 0) {
-        return rc;
-    }
-    if (!views_support(t->node->views, VIEW_ACCOUNTS, subject.text, RESERVATION_AMOUNT_RULES)) {
-        return WEIR_EUNAVAILABLE; /* the upgrade is being finalized */
-    }
-    const int64_t bytes_max =
-        storage_log_allowance(t->node, t->channel, storage_logged(t->node, &subject) + room_bytes);
-    const Weir__Reservation m = storage_log_record(t->node, &subject, (int64_t)n_bytes, bytes_max);
-    return write_record(t, VIEW_ACCOUNTS, m.subject, &m.base);
+    return views_support(t->node->views, VIEW_LIFECYCLE, t->channel, UPLOAD_DETAILS_RULES);
 }
+
+static int take_description(const struct contents *c, const struct wire_frame *f)
+{
+    Weir__UploadMedia m = WEIR__UPLOAD_MEDIA__INIT;
+    const char *text = NULL;
+    if (file_get_description(f, &text) != 0) {
+        return WEIR_EPROTO;
+    }
+    m.description = message_text(text);
+    return can_store_details(c->task) ? write_media(c->task, &m) : 0;
+}
+
+/* As for an uploaded thumbnail, the details name the image before it is stored. So the end of the
+ * broadcast erases it. */
+static int write_cover(struct task *t, const struct bytes *webp, int64_t room_bytes)
+{
+    Weir__UploadMedia m = WEIR__UPLOAD_MEDIA__INIT;
+    Weir__PrivateArtwork image = WEIR__PRIVATE_ARTWORK__INIT;
+    char name[PRIVATE_NAME_MAX + 1];
+    int rc = charge_log(t, webp->len, room_bytes);
+    if (rc != CONTENTS_WRITTEN) {
+        return rc;
+    }
+    if (t->write_verdict != VERDICT_OK) {
+        return 0; /* a frame becomes the thumbnail */
+    }
+    m.cover = crc32c(0, webp->data, webp->len) | 1;
+    rc = write_media(t, &m);
+    if (rc != CONTENTS_WRITTEN || t->write_verdict != VERDICT_OK) {
+        return rc;
+    }
+    thumbnail_image_name(t->channel, t->id, name);
+    image.webp = (ProtobufCBinaryData){webp->len, webp->data};
+    image.version = m.cover;
+    return write_record(t, VIEW_PRIVATE, name, &image.base);
+}
+
+static int take_cover(const struct contents *c, const struct wire_frame *f, int64_t room_bytes)
+{
+    struct bytes webp;
+    if (file_check_cover(f) != 0) {
+        return WEIR_EPROTO;
+    }
+    if (!can_store_details(c->task)) {
+        return 0;
+    }
+    bytes_init(&webp, f->len);
+    bytes_put(&webp, f->payload, f->len);
+    const int rc =
+        bytes_error(&webp) != 0 ? bytes_error(&webp) : write_cover(c->task, &webp, room_bytes);
+    bytes_close(&webp);
+    return rc;
+}
+
+/* --- Subtitles --- */
 
 /* Stops at the first record that is refused. */
 static int write_subtitles(struct task *t, char *language, const struct bytes *cues,
@@ -196,7 +259,7 @@ static int write_subtitles(struct task *t, char *language, const struct bytes *c
     piece.language = language;
     piece.upload = (uint64_t)t->epoch;
     piece.more = true;
-    int rc = charge_subtitles(t, cues->len, room_bytes);
+    int rc = charge_log(t, cues->len, room_bytes);
     for (; rc == CONTENTS_WRITTEN && t->write_verdict == VERDICT_OK && piece.more; piece.piece++) {
         const size_t at = (size_t)piece.piece * CAPTION_PIECE_BYTES;
         assert(at < cues->len);
@@ -252,6 +315,10 @@ int contents_take(struct contents *c, const struct wire_frame *f, int64_t room_b
         return take_audio_track(c, f);
     case FILE_CHAPTER:
         return take_chapter(c, f);
+    case FILE_DESCRIPTION:
+        return take_description(c, f);
+    case FILE_COVER:
+        return take_cover(c, f, room_bytes);
     default:
         assert(f->type == FILE_SUBTITLES);
         return take_subtitles(c, f, room_bytes);
@@ -294,6 +361,9 @@ void contents_complete_end(struct contents *c, Weir__UploadEnd *m)
         return;
     }
     losses.of[FILE_LOSS_SUBTITLE_TRACKS].amount += c->n_dropped_subtitles;
+    if ((c->upload->given & DETAIL_CHAPTERS) != 0) {
+        losses.of[FILE_LOSS_CHAPTERS].amount = 0;
+    }
     if (c->upload->audio_track != 0 &&
         c->has_audio) { /* the owner has decided against the others */
         losses.of[FILE_LOSS_AUDIO_TRACKS].amount = 0;

@@ -1,5 +1,6 @@
-/* Stores what a converter reports beside the frames: tags, audio tracks, chapters, subtitles and
- * losses. Below UPLOAD_CONTENTS_RULES, it only notes the kinds of losses. Loop thread. */
+/* Stores what a converter reports beside the frames: tags, a description, a cover, audio tracks,
+ * chapters, subtitles and losses. Below UPLOAD_CONTENTS_RULES, it only notes the kinds of losses.
+ * Loop thread. */
 #ifndef NODES_MAINTENANCE_UPLOADS_CONTENTS_H
 #define NODES_MAINTENANCE_UPLOADS_CONTENTS_H
 
@@ -22,7 +23,7 @@ void contents_init(struct contents *c, struct task *t, const struct upload *uplo
 
 #define CONTENTS_WRITTEN 1 /* the task's write_verdict is new */
 
-/* Takes a frame from TAGS to LOSSES, and waits for its records. `room_bytes` is what the storage
+/* Takes a frame from TAGS to COVER, and waits for its records. `room_bytes` is what the storage
  * limits leave. Returns CONTENTS_WRITTEN, 0 if it needs no record, or an error. */
 int contents_take(struct contents *c, const struct wire_frame *f, int64_t room_bytes);
 /* For a disabled track. Results as above. */

@@ -361,6 +361,9 @@ static int take_next_frame(struct conversion *c)
     case FILE_SUBTITLES:
     case FILE_LOSSES:
         return take_contents(c, &f);
+    case FILE_DESCRIPTION:
+    case FILE_COVER: /* the run that has stored the first segment has stored these too */
+        return c->done_ticks == 0 ? take_contents(c, &f) : 0;
     case WIRE_DUE:
         return 0;
     default:

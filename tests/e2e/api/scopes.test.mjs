@@ -25,7 +25,7 @@ const REACH = {
     POST collections/ID/videos, DELETE collections/ID/videos, POST cut, GET storage, GET trash,
     PUT trash/ID, DELETE trash/ID, POST trash/ID/restore, GET uploads, POST uploads, GET uploads/ID,
     PATCH uploads/ID, DELETE uploads/ID, GET uploads/ID/original, POST uploads/ID/original,
-    DELETE uploads/ID/original`,
+    DELETE uploads/ID/original, GET imports, POST imports, DELETE imports/pending`,
 };
 
 const site = new Site();

@@ -14,7 +14,7 @@ const IN_TURN = [
   /picture|logo|site\/cover|emotes|artwork|alerts\/(images|sounds)|thumbnail|captions\/LANGUAGE/,
   /admin\/webhooks/,
   /reports/,
-  /uploads/,
+  /uploads|imports/,
 ];
 const site = new Site();
 let scene;

@@ -79,7 +79,7 @@ export function bodyLimit({ file, path, name }) {
     const line = constant('RIGHTS_ID_DIGITS') + 1 + constant('RIGHTS_TICKET_SIZE');
     return constant('RIGHTS_BATCH_MAX') * line;
   }
-  const hasDescription = /^(PUT|POST) .*\/(details|collections(\/ID)?)$/.test(name);
+  const hasDescription = /^(PUT|POST) .*\/(details|imports|collections(\/ID)?)$/.test(name);
   if (hasDescription) return constant('ENDPOINT_LONG_BODY_MAX');
   if (!file) return constant('ENDPOINT_BODY_MAX');
   if (file === 'markdown') return constant('SITE_PAGE_BYTES_MAX');

@@ -83,8 +83,11 @@ const VALUES = [
   [/reminders.* ID$/, the('reminder')],
   [/uploads.* ID$/, newUpload],
   [/collections\/ID.* ID$/, the('collection')],
-  [/(bulk\/\w+|ID\/videos) broadcasts$/, async (s) => [await s.get('broadcast')]],
-  [/chapters chapters$/, ['0:00 Start']],
+  [/(bulk\/\w+|ID\/videos|pending) broadcasts$/, async (s) => [await s.get('broadcast')]],
+  [/(chapters|imports) chapters$/, ['0:00 Start']],
+  [/imports length$/, 1],
+  [/imports metadata$/, 'title QQ=='],
+  [/imports pending$|pending steps$/, ['audience']],
   [/emotes.* ID$/, the('emote')],
   [/alerts\/images.* ID$/, the('alertImage')],
   [/alerts\/sounds.* ID$/, the('alertSound')],
@@ -110,7 +113,7 @@ const VALUES = [
   [/cues start_ms$/, 1000],
   [/cues end_ms$/, 2000],
   [/chapters at_ms$/, 0],
-  [/details date$/, '1998-07-31'],
+  [/(details|imports) date$/, '1998-07-31'],
   [/ audio_track$/, 1],
   [/ QUALITY$/, 'source'],
   [/init-.* NUMBER$/, initNumber],
@@ -170,6 +173,7 @@ const VALUES = [
 
 /** Optional members without which a request fails, or does nothing. */
 const ALSO_SENT = [
+  [/^POST .*imports$/, ['source']],
   [/ID\/details$/, ['date']],
   [/LANGUAGE\/cues$/, ['start_ms', 'end_ms']],
   [/bulk\/audience$/, ['password']],
@@ -306,7 +310,7 @@ export async function validRequest(route, scene, way) {
   if (route.file === 'list') request.body = Buffer.from(await scene.get('user'));
   request.headers = await credentialsOf(route, scene, way);
   if (route.file in SDP_TYPES) request.headers['content-type'] = SDP_TYPES[route.file];
-  if (/^POST .*uploads$/.test(route.name)) await cancelUploads(scene);
+  if (/^POST .*(uploads|imports)$/.test(route.name)) await cancelUploads(scene);
   if (route.path.includes('/uploads')) request.headers = { ...request.headers, ...TUS };
   if (isWebSocket(route)) Object.assign(request.headers, WEBSOCKET);
   if (route.path.endsWith('stripe'))

@@ -15,11 +15,15 @@ static void check_texts(const struct wire_frame *f)
     struct file_chapter chapter;
     struct file_subtitles subtitles;
     struct file_losses losses;
+    const char *description = NULL;
     if ((file_get_tags(f, &tags) == 0 && strlen(tags.title) > FILE_TITLE_MAX) ||
         (file_get_audio_track(f, &audio) == 0 && strlen(audio.language) > CUE_LANGUAGE_MAX) ||
         (file_get_chapter(f, &chapter) == 0 && strlen(chapter.title) > FILE_TITLE_MAX) ||
         (file_get_subtitles(f, &subtitles) == 0 &&
          subtitles.cues + subtitles.len != f->payload + f->len) ||
+        (file_get_description(f, &description) == 0 &&
+         !text_lines_valid(description, (size_t)FILE_DESCRIPTION_MAX)) ||
+        (file_check_cover(f) == 0 && f->payload[0] != 'R') ||
         (file_get_losses(f, &losses) == 0 && f->len != sizeof(losses))) {
         abort();
     }

@@ -85,6 +85,7 @@ export interface Reads {
   '/api/channels/*/goal': A.ChannelGoal;
   '/api/channels/*/groups': A.GroupList;
   '/api/channels/*/health': A.StreamHealth;
+  '/api/channels/*/imports': A.ImportList;
   '/api/channels/*/multitrack': A.MultitrackSetup;
   '/api/channels/*/offer': A.ChannelOffer;
   '/api/channels/*/playback': A.RecentPlayback;

@@ -56,6 +56,8 @@ export interface Routes {
   'DELETE /api/channels/*/emotes/*': [Empty, object];
   'DELETE /api/channels/*/follow': [Empty, A.Following];
   'DELETE /api/channels/*/hold': [Empty, A.ChannelName];
+  'DELETE /api/channels/*/imports/pending': [{ broadcasts: Array<string>;
+    steps: Array<'thumbnail' | 'captions' | 'collections' | 'audience'> }, A.BulkResult];
   'DELETE /api/channels/*/pull': [Empty, A.Pull];
   'DELETE /api/channels/*/restream/*': [Empty, A.Deleted];
   'DELETE /api/channels/*/schedule/*': [Empty, A.Deleted];
@@ -156,6 +158,10 @@ export interface Routes {
   'POST /api/channels/*/cut': [{ broadcast?: string; seconds?: number; from_ms?: number;
     to_ms?: number; exact?: boolean }, A.NewCut];
   'POST /api/channels/*/end': [Empty, object];
+  'POST /api/channels/*/imports': [{ length: number; source?: string; title?: string;
+    description?: string; date?: string; chapters?: Array<string>;
+    pending?: Array<'thumbnail' | 'captions' | 'collections' | 'audience'>; metadata?: string },
+    A.Upload];
   'POST /api/channels/*/key': [Empty, A.NewKey];
   'POST /api/channels/*/restream': [{ server: string; key?: string }, A.Target];
   'POST /api/channels/*/schedule': [{ title: string; description?: string; start: string;

@@ -80,6 +80,13 @@ static void describe(const struct wire_frame *f, struct strbuf *out)
         struct file_tags m;
         assert_int_equal(file_get_tags(f, &m), 0);
         strbuf_printf(out, "tags %" PRId64 " %s\n", m.date_ms / 1000, m.title);
+    } else if (f->type == FILE_DESCRIPTION) {
+        const char *text = NULL;
+        assert_int_equal(file_get_description(f, &text), 0);
+        strbuf_printf(out, "description %zu %.40s\n", strlen(text), text);
+    } else if (f->type == FILE_COVER) {
+        assert_int_equal(file_check_cover(f), 0);
+        strbuf_put(out, "cover\n");
     } else if (f->type == FILE_AUDIO_TRACK) {
         struct file_audio_track m;
         assert_int_equal(file_get_audio_track(f, &m), 0);

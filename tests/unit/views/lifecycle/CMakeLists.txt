@@ -7,6 +7,8 @@ weir_test(lifecycle_divide SOURCES test_divide.c lifecycle_feed.c
   DEPS views clients/log log proto config base)
 weir_test(upload SOURCES ../upload/test_upload.c lifecycle_feed.c
   DEPS views clients/log log proto config base)
+weir_test(upload_sources SOURCES ../upload/test_sources.c lifecycle_feed.c
+  DEPS views clients/log log proto config base)
 weir_test(views_captions SOURCES ../captions/test_captions.c lifecycle_feed.c
   DEPS views clients/log log proto config base)
 weir_test(views_speech SOURCES ../captions/test_speech.c lifecycle_feed.c
