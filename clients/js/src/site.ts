@@ -115,7 +115,7 @@ export class Site {
 
   /**
    * Uploads a video or audio file as a draft of the channel. It resolves with the id when the site
-   * has all bytes. The conversion follows.
+   * has all bytes. The conversion follows. A `source` that the channel has is not sent again.
    */
   upload(channel: string, file: Blob, options: UploadOptions = {}): Promise<string> {
     if (this.closing) return Promise.reject(new WeirError(CLOSED));

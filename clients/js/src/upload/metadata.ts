@@ -2,6 +2,7 @@
 // after a reload or in another program.
 import type { Upload } from '../api/generated.js';
 import { newNonce } from '../net/nonce.js';
+import type { UploadFile } from './bytes.js';
 
 export interface Metadata {
   header: string;
@@ -15,15 +16,16 @@ function headerOf(values: Record<string, string>): string {
     .join(',');
 }
 
-/** Only its size is known of a Blob, so it must never continue the upload of another call. */
-function identityOf(file: Blob): Record<string, string> {
+/** Too little is known of a Blob or a ByteSource, so it never continues another call's upload. */
+function identityOf(file: UploadFile): Record<string, string> {
   const { name, lastModified } = file as Partial<File>; // Node 18 has no global File
   if (!name) return { nonce: newNonce() };
+  if (!('slice' in file)) return { filename: name, nonce: newNonce() };
   return { filename: name, modified: String(lastModified) };
 }
 
 /** Without a title, the recording gets the file's title tag, or else its name. */
-export function metadataOf(file: Blob, title: string | undefined): Metadata {
+export function metadataOf(file: UploadFile, title: string | undefined): Metadata {
   const identity = identityOf(file);
   const header = headerOf(title ? { ...identity, title } : { ...identity, title_tag: '1' });
   // Commands and earlier versions send only the identity.

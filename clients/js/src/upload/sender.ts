@@ -3,11 +3,15 @@
 //     find the file's upload, or create one -> pieces -> complete
 //        ^--- `limited`: a limit that passes -----|
 //        ^--- `interrupted`: a fault -------------+
-import type { Refused } from '../api/exchange.js';
-import type { Upload } from '../api/generated.js';
+import type { Refused, Result } from '../api/exchange.js';
+import type { Import, Upload } from '../api/generated.js';
 import { backoffMs } from '../net/backoff.js';
+import { isReadable, readPiece, type UploadFile } from './bytes.js';
+import { detailsOf, type UploadDetails } from './details.js';
 import { metadataOf, type Metadata } from './metadata.js';
 import { Tus, type TusHost } from './tus.js';
+
+export type { ByteSource } from './bytes.js';
 
 export interface UploadProgress {
   /** Once a node has created the upload. It is also the id of the recording. */
@@ -18,9 +22,7 @@ export interface UploadProgress {
   state: 'sending' | 'limited' | 'interrupted';
 }
 
-export interface SenderOptions {
-  /** Without it, the recording gets the file's title tag, or else the name of a File. */
-  title?: string;
+export interface SenderOptions extends UploadDetails {
   /** Continues this upload, which must be of the same file. */
   id?: string;
   onProgress?: (progress: UploadProgress) => void;
@@ -62,22 +64,16 @@ function isPassingLimit({ status, code }: Refused, open: Upload[]): boolean {
   return status === 429 || code === 'too_many_uploads';
 }
 
-function isFault({ status, code }: Refused): boolean {
+function isFault({ status, code, failure }: Refused): boolean {
+  if (failure?.cause === 'not_finalized') return false;
   return code === 'no_answer' || [408, 409].includes(status) || (status >= 500 && status !== 507);
-}
-
-/** A file that was changed or removed fails like a broken line. */
-async function isReadable(file: Blob): Promise<boolean> {
-  try {
-    await file.slice(0, 1).arrayBuffer();
-    return true;
-  } catch {
-    return false;
-  }
 }
 
 export class Sender {
   id: string | undefined;
+  /** The channel has all bytes of this source from earlier, so none were sent. */
+  existing: Import | undefined;
+  private readonly details: UploadDetails | undefined;
   private readonly metadata: Metadata;
   private pieceBytes = FIRST_PIECE;
   /** The bytes that a node has confirmed. */
@@ -88,11 +84,12 @@ export class Sender {
   constructor(
     private readonly host: SenderHost,
     private readonly channel: string,
-    private readonly file: Blob,
+    private readonly file: UploadFile,
     private readonly options: SenderOptions,
     private readonly stop: AbortSignal,
   ) {
     this.id = options.id;
+    this.details = detailsOf(options);
     this.metadata = metadataOf(file, options.title);
   }
 
@@ -114,26 +111,47 @@ export class Sender {
   private async awaitPlace(): Promise<Upload[]> {
     while (!this.stop.aborted) {
       const open = (await this.host.list()).filter((u) => u.state !== 'refused');
-      this.id ??= open.find((u) => this.metadata.describes(u))?.upload;
-      if (this.id !== undefined || open.length < OPEN_MAX) return open;
+      if (this.needsNoPlace(open) || open.length < OPEN_MAX) return open;
       await this.pause('limited', PLACE_PAUSE_MS);
     }
     return [];
   }
 
+  /** The upload of a source is named by the refusal of a second one. */
+  private needsNoPlace(open: Upload[]): boolean {
+    const { source } = this.options;
+    if (source === undefined) this.id ??= open.find((u) => this.metadata.describes(u))?.upload;
+    else if (open.some((u) => u.source === source)) return true;
+    return this.id !== undefined;
+  }
+
+  /** Finds or creates the upload. undefined: there is nothing to send. */
+  private async open(tus: Tus): Promise<Result<Upload> | undefined> {
+    const { details, file, metadata } = this;
+    if (this.id !== undefined) return tus.read(this.id);
+    if (!details) return tus.create(file.size, metadata.header);
+    const created = await tus.createWith(details, file.size, metadata.header);
+    if (created.ok) return created;
+    const existing = created.failure?.existing;
+    if (!existing) return created;
+    this.id = existing.broadcast;
+    if (existing.state === 'receiving') return tus.read(this.id);
+    this.existing = existing;
+    return undefined;
+  }
+
   /** Up to the first failure. */
   private async sendTo(tus: Tus): Promise<Refused | undefined> {
     const { file } = this;
-    const found = await (this.id === undefined
-      ? tus.create(file.size, this.metadata.header)
-      : tus.read(this.id));
-    if (!found.ok) return found;
+    const found = await this.open(tus);
+    if (!found?.ok) return found;
     if (found.value.length !== file.size) return OTHER_FILE;
     this.id = found.value.upload;
     this.noteStored(found.value.offset);
     while (this.stored < file.size) {
       const from = this.stored;
-      const piece = file.slice(from, from + this.pieceBytes);
+      const piece = await readPiece(file, from, this.pieceBytes);
+      if (!piece) return UNREADABLE;
       const progress = (bytes: number) => this.report('sending', from + bytes);
       const why = await tus.append(this.id, from, piece, this.stop, progress);
       if (why) return why;

@@ -2,6 +2,7 @@
 import { exchange, refusalOf, type Refused, type Result } from '../api/exchange.js';
 import type { Upload } from '../api/generated.js';
 import type { Network } from '../net/network.js';
+import type { UploadDetails } from './details.js';
 import type { Transfer } from './transfer.js';
 
 export interface TusHost {
@@ -27,7 +28,7 @@ export class Tus {
   constructor(
     private readonly host: TusHost,
     private readonly origin: string,
-    channel: string,
+    private readonly channel: string,
   ) {
     this.url = origin + uploadsPath(channel);
   }
@@ -35,6 +36,17 @@ export class Tus {
   create(length: number, metadata: string): Promise<Result<Upload>> {
     const headers = { 'Upload-Length': String(length), 'Upload-Metadata': metadata };
     return this.ask('POST', this.url, headers);
+  }
+
+  /** Its bytes follow through tus too. */
+  createWith(details: UploadDetails, length: number, metadata: string): Promise<Result<Upload>> {
+    const url = `${this.origin}/api/channels/${this.channel}/imports`;
+    const request = {
+      method: 'POST',
+      headers: { ...this.host.logIn(this.origin), 'Content-Type': 'application/json' },
+      body: JSON.stringify({ ...details, length, metadata }),
+    };
+    return exchange<Upload>(this.host.network, url, request).catch(() => NO_ANSWER);
   }
 
   read(id: string): Promise<Result<Upload>> {

@@ -48,7 +48,7 @@ export class Uploads {
       await this.site.request('GET', uploadsPath(channel));
       const why = await sender.run();
       if (!why) return sender.id!;
-      if (signal?.aborted) await this.erase(channel, sender.id);
+      if (signal?.aborted && !sender.existing) await this.erase(channel, sender.id);
       signal?.throwIfAborted();
       if (stop.signal.aborted) throw new WeirError(CLOSED);
       throw new WeirError({ ...why, message: `upload to ${channel}: ${why.message || why.code}` });
