@@ -155,7 +155,7 @@ enum cli_exit admin_send(struct admin_call *a, const struct admin_request *reque
     return rv;
 }
 
-static enum cli_exit read_file(const struct admin_file *file, struct bytes *out)
+enum cli_exit admin_read_file(const struct admin_file *file, struct bytes *out)
 {
     const char *path = file->path;
     uint8_t piece[16384];
@@ -172,8 +172,6 @@ static enum cli_exit read_file(const struct admin_file *file, struct bytes *out)
     } else if (bytes_error(out) != 0) {
         rv =
             cli_fail(CLI_USAGE, "%s is larger than %s; expected %s", path, file->limit, file->kind);
-    } else if (out->len == 0) {
-        rv = cli_fail(CLI_USAGE, "%s is empty; expected %s", path, file->kind);
     }
     if (in != stdin) {
         (void)fclose(in);
@@ -186,7 +184,10 @@ enum cli_exit admin_send_file(struct admin_call *a, const struct admin_request *
 {
     struct bytes content;
     bytes_init(&content, file->bytes_max);
-    enum cli_exit rv = read_file(file, &content);
+    enum cli_exit rv = admin_read_file(file, &content);
+    if (rv == CLI_OK && content.len == 0) {
+        rv = cli_fail(CLI_USAGE, "%s is empty; expected %s", file->path, file->kind);
+    }
     if (rv == CLI_OK) {
         a->file = http_body_copy(content.data, content.len);
         rv = a->file != NULL ? admin_send(a, request) : cli_fail(CLI_FAILED, "out of memory");

@@ -3,6 +3,7 @@
 #ifndef CLIENTS_CLI_ADMIN_H
 #define CLIENTS_CLI_ADMIN_H
 
+#include "base/bytes.h"
 #include "clients/cli/web.h"
 
 /* The CLI_ARGS of these commands. */
@@ -71,6 +72,8 @@ struct admin_file {
 };
 enum cli_exit admin_send_file(struct admin_call *a, const struct admin_request *request,
                               const struct admin_file *file);
+/* Only reads it, and accepts an empty one. The limit of `out` applies. */
+enum cli_exit admin_read_file(const struct admin_file *file, struct bytes *out);
 /* The array `member` of a GET; free it with json_decref. */
 enum cli_exit admin_get_list(struct admin_call *a, const char *path, const char *member,
                              json_t **ret_list);

@@ -14,6 +14,7 @@
 #include "clients/blocking/wait.h"
 #include "clients/cli/admin.h"
 #include "clients/cli/json.h"
+#include "clients/cli/recording/details.h"
 #include "clients/cli/recording/review.h"
 #include "net/http.h"
 
@@ -30,6 +31,7 @@
 struct arguments {
     struct cli_cluster cluster;
     const char *channel, *file, *title;
+    struct cli_details details;
     bool prefers_tag, no_wait;
 };
 
@@ -40,9 +42,11 @@ struct sending {
     size_t piece_bytes;
     char metadata[METADATA_SIZE];
     char path[4 * CHANNEL_MAX];
-    json_t *state;  /* the upload, as a node has described it last */
-    json_t *others; /* the channel's uploads before its creation */
+    json_t *state;   /* the upload, as a node has described it last */
+    json_t *others;  /* the channel's uploads before its creation */
+    json_t *details; /* the body of a request to /imports; NULL: tus creates the upload */
     bool has_waited;
+    bool is_skipped; /* `state` is the import that has the source */
     unsigned node;
     uint64_t progressed_ns;
     int shown_percent; /* -1: no bar is open */
@@ -95,7 +99,8 @@ static bool has_stalled(const struct sending *s)
 static enum cli_exit change_node(struct sending *s, int status, json_t *answer)
 {
     const struct cli_cluster *cluster = &s->args->cluster;
-    bool may_pass = status < 0 || status >= 500 || status == 409 || answer == NULL;
+    const bool is_fault = status < 0 || status >= 500 || status == 409 || answer == NULL;
+    const bool may_pass = is_fault && strcmp(admin_text(answer, "cause"), "not_finalized") != 0;
     enum cli_exit rv = CLI_OK;
     if (may_pass && !has_stalled(s)) {
         s->node = (s->node + 1) % cluster->n_http;
@@ -218,6 +223,17 @@ static enum cli_exit open_file(struct sending *s)
     return CLI_OK;
 }
 
+static enum cli_exit read_details(struct sending *s)
+{
+    const enum cli_exit rv = cli_details_read(&s->args->details, &s->details);
+    if (s->details != NULL &&
+        (json_object_set_new(s->details, "length", json_integer((json_int_t)s->length)) != 0 ||
+         json_object_set_new(s->details, "metadata", json_string(s->metadata)) != 0)) {
+        return cli_fail(CLI_FAILED, "out of memory");
+    }
+    return rv;
+}
+
 static bool has_state(const json_t *upload, const char *state)
 {
     return strcmp(admin_text(upload, "state"), state) == 0;
@@ -281,20 +297,60 @@ static bool may_get_room(const struct sending *s, const json_t *refusal)
     return false;
 }
 
+static void put_channel_path(struct strbuf *path, const struct sending *s, const char *rest)
+{
+    strbuf_put(path, "/api/channels/");
+    url_encode(path, s->args->channel, "");
+    strbuf_put(path, rest);
+}
+
+/* Returns the status. */
+static int ask_for_creation(const struct sending *s, json_t **ret_answer)
+{
+    const struct cli_cluster *cluster = &s->args->cluster;
+    char headers[METADATA_SIZE + 128], path[sizeof(s->path)];
+    struct strbuf imports = strbuf_over(path, sizeof(path));
+    put_channel_path(&imports, s, "/imports");
+    (void)snprintf(headers, sizeof(headers),
+                   TUS_HEADER "Upload-Length: %" PRIu64 "\r\nUpload-Metadata: %s\r\n", s->length,
+                   s->metadata);
+    const struct web_ask plain = {.method = "POST", .path = s->path, .headers = headers};
+    const struct web_ask detailed = {.method = "POST", .path = path, .body = s->details};
+    return web_ask_quietly(cluster, &cluster->internal[s->node],
+                           s->details != NULL ? &detailed : &plain, ret_answer);
+}
+
+/* Continues the upload that has the source, or skips the file. Takes the refusal. */
+static enum cli_exit follow_source(struct sending *s, json_t *refusal)
+{
+    set_state(s, json_incref(json_object_get(refusal, "existing")));
+    json_decref(refusal);
+    const bool is_same_file = (uint64_t)admin_number(s->state, "length") == s->length;
+    if (has_state(s->state, "receiving") && !is_same_file) {
+        return cli_fail(CLI_FAILED,
+                        "%s: the unfinished upload of %s has another length; continue it with its "
+                        "own file, or cancel it under Studio, Videos",
+                        s->args->file, s->args->details.source);
+    }
+    s->is_skipped = !is_same_file || has_state(s->state, "done") || has_state(s->state, "trashed");
+    if (json_object_set(s->state, "upload", json_object_get(s->state, "broadcast")) != 0) {
+        return cli_fail(CLI_FAILED, "the response does not name the upload with this source");
+    }
+    return CLI_OK;
+}
+
 /* CLI_OK without a state: try again. */
 static enum cli_exit create(struct sending *s)
 {
     const struct cli_cluster *cluster = &s->args->cluster;
-    char headers[METADATA_SIZE + 128];
-    const struct web_ask ask = {.method = "POST", .path = s->path, .headers = headers};
     json_t *answer = NULL;
-    (void)snprintf(headers, sizeof(headers),
-                   TUS_HEADER "Upload-Length: %" PRIu64 "\r\nUpload-Metadata: %s\r\n", s->length,
-                   s->metadata);
-    int status = web_ask_quietly(cluster, &cluster->internal[s->node], &ask, &answer);
+    int status = ask_for_creation(s, &answer);
     if (status == 201 && answer != NULL) {
         set_state(s, answer);
         return CLI_OK;
+    }
+    if (strcmp(admin_text(answer, "error"), "source_exists") == 0) {
+        return follow_source(s, answer);
     }
     if (!may_get_room(s, answer)) {
         return change_node(s, status, answer);
@@ -324,7 +380,9 @@ static enum cli_exit find_or_create(struct sending *s)
     }
     json_decref(s->others);
     s->others = uploads;
-    set_state(s, find_unfinished(s, uploads));
+    if (s->args->details.source == NULL) { /* else a refusal names the earlier upload */
+        set_state(s, find_unfinished(s, uploads));
+    }
     return s->state != NULL ? CLI_OK : create(s);
 }
 
@@ -332,9 +390,7 @@ static enum cli_exit begin(struct sending *s)
 {
     struct strbuf path = strbuf_over(s->path, sizeof(s->path));
     enum cli_exit rv = CLI_OK;
-    strbuf_put(&path, "/api/channels/");
-    url_encode(&path, s->args->channel, "");
-    strbuf_put(&path, "/uploads");
+    put_channel_path(&path, s, "/uploads");
     while (rv == CLI_OK && s->state == NULL) {
         rv = find_or_create(s);
     }
@@ -394,21 +450,39 @@ static enum cli_exit report(struct sending *s)
     return CLI_OK;
 }
 
+/* Its line begins with another word, so that a script can count the new recordings. */
+static enum cli_exit report_skipped(const struct sending *s)
+{
+    if (s->args->cluster.json) {
+        const int rc = json_object_set_new(s->state, "skipped", json_true());
+        return rc == 0 ? cli_print_json(json_incref(s->state))
+                       : cli_fail(CLI_FAILED, "out of memory");
+    }
+    printf("skipped %s: it is already recording %s of %s%s\n", s->args->details.source,
+           admin_text(s->state, "upload"), s->args->channel,
+           has_state(s->state, "trashed") ? ", which is in the trash" : "");
+    return CLI_OK;
+}
+
 static int run(const struct cli_call *call)
 {
-    static enum cli_exit (*const steps[])(struct sending *) = {open_file, begin, send_file,
-                                                               await_conversion, report};
+    static enum cli_exit (*const steps[])(struct sending *) = {open_file, read_details,     begin,
+                                                               send_file, await_conversion, report};
     struct arguments *args = call->args;
     struct sending s = {.args = args, .piece_bytes = HTTP_PIECE_BYTES, .shown_percent = -1};
     enum cli_exit rv = cli_cluster_resolve(&args->cluster);
-    for (size_t i = 0; rv == CLI_OK && i < sizeof(steps) / sizeof(steps[0]); i++) {
+    for (size_t i = 0; rv == CLI_OK && !s.is_skipped && i < sizeof(steps) / sizeof(steps[0]); i++) {
         rv = steps[i](&s);
+    }
+    if (rv == CLI_OK && s.is_skipped) {
+        rv = report_skipped(&s);
     }
     if (s.file != NULL) {
         (void)fclose(s.file);
     }
     json_decref(s.state);
     json_decref(s.others);
+    json_decref(s.details);
     return (int)rv;
 }
 
@@ -418,6 +492,7 @@ static const struct cli_option options[] = {
     {"FILE", CLI_PATH(file)},
     {"--title", "TEXT", "The title, instead of the file's name", CLI_TEXT(title), .max = VALUE_MAX},
     {"--title-tag", NULL, "Prefer the file's title tag to its name", CLI_FLAG(prefers_tag)},
+    {CLI_INCLUDE(details, cli_details_options)},
     {"--no-wait", NULL, "End when the file is stored, before its conversion", CLI_FLAG(no_wait)},
     {CLI_INCLUDE(cluster, cli_cluster_options)},
     {0},
@@ -429,7 +504,8 @@ const struct cli_command *const cli_recording_commands[] = {
         .summary = "make a recording from a file",
         .doc =
             "Upload a video or audio file. It becomes a draft: a recording that only its owner and "
-            "editors can watch. After an interruption, the same command continues.",
+            "editors can watch. After an interruption, the same command continues. With --source, "
+            "it skips a video that the channel already has, and exits with 0.",
         CLI_OPTIONS(options),
         .run = run,
     },

@@ -41,6 +41,12 @@ test('the owner is told what is missing, and a rollback still works', async (t) 
   const titled = await cluster.run(node, 'recording', 'upload', 'mara', file, '--title', 'Mine');
   assert.match(titled.stdout, /^recording /);
   assert.match(titled.stderr, /lacks the file's date$/m);
+  const waiting = await mara.ask('POST', '/imports', { length: 1, source: 'test:a' });
+  assert.deepEqual([waiting.status, waiting.cause], [503, 'not_finalized']);
+  await assert.rejects(cluster.cli('recording', 'upload', 'mara', file, '--source', 'test:a'), {
+    code: 1,
+    stderr: /once the upgrade is finalized/,
+  });
 
   await restartWith(released);
   await mara.published(bilingual.upload);
