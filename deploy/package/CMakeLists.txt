@@ -45,7 +45,8 @@ install(FILES ${CMAKE_CURRENT_BINARY_DIR}/copyright DESTINATION ${CMAKE_INSTALL_
 install(FILES ${PROJECT_SOURCE_DIR}/LICENSE RENAME copyright
   DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libweir-dev COMPONENT dev)
 # The page contains these npm packages. They are absent if the page was built elsewhere.
-foreach(module hls.js preact @preact/signals @preact/signals-core unicode-emoji-json uqr)
+foreach(module hls.js preact @preact/signals @preact/signals-core unicode-emoji-json uqr
+    @zip.js/zip.js papaparse)
   foreach(file LICENSE LICENSE.md)
     install(FILES ${page}/node_modules/${module}/${file} RENAME copyright OPTIONAL
       DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/weir/web/${module} COMPONENT weir)

@@ -50,7 +50,7 @@ declare -A PACKAGES=(
         libcmocka-dev
         libavformat-dev libavcodec-dev libavfilter-dev libavutil-dev libswscale-dev
         libswresample-dev libzimg-dev libsrt-gnutls-dev libsrtp2-dev tzdata w3c-sgml-lib"
-    [run]="tzdata curl ffmpeg fonts-dejavu-core procps iproute2 kcat"
+    [run]="tzdata curl ffmpeg fonts-dejavu-core procps iproute2 kcat zip"
     [lint]="clang-format-19 shellcheck git"
     [tidy]="clang-tidy libffmpeg-nvenc-dev libva-dev librdkafka-dev libnetfilter-queue-dev"
     [package]="dpkg-dev file"

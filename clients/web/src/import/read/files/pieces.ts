@@ -1,0 +1,151 @@
+// Reads a file piece by piece. An entry of a ZIP file can't seek, and has its checksum at the end.
+import { LIMITS } from '../limits';
+import type { Fault, SourceFile } from '../types';
+import { extensionOf } from './names';
+
+export class ReadError extends Error {
+  constructor(
+    readonly code: Fault,
+    path: string,
+  ) {
+    super(`${path}: ${code}`);
+  }
+}
+
+export interface Pieces {
+  size: number;
+  name: string;
+  /**
+   * One call at a time. A position before the last piece reads an entry again from its start.
+   * The last byte is returned only if the whole entry is intact, so a damaged one never completes
+   * an upload.
+   */
+  read(from: number, to: number): Promise<Blob>;
+  /** It also ends a running read. */
+  close(): void;
+  /** Why the last read has failed. */
+  error?: ReadError;
+}
+
+/** Browsers report a file that was moved or changed with a DOMException. */
+export function faultOf(error: unknown): Fault {
+  if (error instanceof ReadError) return error.code;
+  const name = (error as Error | undefined)?.name ?? '';
+  return /^(NotReadable|NotFound|Security|Abort)Error$/.test(name) ? 'unreadable' : 'damaged';
+}
+
+/** The bytes from `start` to `end` of a stream. */
+class Window {
+  start = 0;
+  private end = 0;
+  private chunks: Uint8Array[] = [];
+  private readonly reader: ReadableStreamDefaultReader<Uint8Array>;
+
+  constructor(
+    stream: ReadableStream<Uint8Array>,
+    private readonly size: number,
+  ) {
+    this.reader = stream.getReader();
+  }
+
+  async moveTo(from: number, to: number): Promise<Uint8Array<ArrayBuffer>[]> {
+    this.dropBefore(from);
+    while (this.end < to || to === this.size) {
+      const { done, value } = await this.reader.read();
+      if (done) break;
+      this.chunks.push(value);
+      this.end += value.length;
+      if (this.end > this.size) throw new Error('the entry is longer than it says');
+      this.dropBefore(from);
+    }
+    if (this.end < to) throw new Error('the entry is shorter than it says');
+    let at = this.start;
+    return this.chunks.map((chunk) => {
+      const part = chunk.subarray(Math.max(from - at, 0), Math.max(to - at, 0));
+      at += chunk.length;
+      return part as Uint8Array<ArrayBuffer>;
+    });
+  }
+
+  close(): void {
+    this.chunks = [];
+    this.reader.cancel().catch(() => undefined);
+  }
+
+  private dropBefore(position: number): void {
+    while (this.chunks.length > 0 && this.start + this.chunks[0].length <= position) {
+      this.start += this.chunks.shift()!.length;
+    }
+  }
+}
+
+class FilePieces implements Pieces {
+  readonly size: number;
+  readonly name: string;
+  error?: ReadError;
+  private window?: Window;
+  private isClosed = false;
+
+  constructor(private readonly file: SourceFile) {
+    this.size = file.size;
+    this.name = file.name;
+  }
+
+  async read(from: number, to: number): Promise<Blob> {
+    try {
+      return await this.piece(from, Math.min(to, this.size));
+    } catch (error) {
+      this.forget();
+      this.error = new ReadError(this.isClosed ? 'unreadable' : faultOf(error), this.file.path);
+      throw this.error;
+    }
+  }
+
+  close(): void {
+    this.isClosed = true;
+    this.forget();
+  }
+
+  private async piece(from: number, to: number): Promise<Blob> {
+    const { content, fault, path } = this.file;
+    if (fault) throw new ReadError(fault, path);
+    if (this.isClosed) throw new ReadError('unreadable', path);
+    if (typeof content !== 'function') {
+      await content.slice(from, from + 1).arrayBuffer(); // a slice alone hides a missing file
+      return content.slice(from, to);
+    }
+    if (this.window && from < this.window.start) this.forget();
+    this.window ??= new Window(content(), this.size);
+    const parts = await this.window.moveTo(from, to);
+    // A cancelled stream ends like an intact one, but without the check.
+    if (this.isClosed) throw new ReadError('unreadable', path);
+    return new Blob(parts);
+  }
+
+  private forget(): void {
+    this.window?.close();
+    this.window = undefined;
+  }
+}
+
+export function openPieces(file: SourceFile): Pieces {
+  return new FilePieces(file);
+}
+
+const TYPES = new Map([
+  ['jpg', 'image/jpeg'],
+  ['jpeg', 'image/jpeg'],
+  ['png', 'image/png'],
+  ['webp', 'image/webp'],
+]);
+
+export async function readWhole(file: SourceFile, maxBytes = LIMITS.sideFileBytes): Promise<Blob> {
+  if (file.size > maxBytes) throw new ReadError(file.fault ?? 'too_large', file.path);
+  const pieces = openPieces(file);
+  try {
+    const blob = await pieces.read(0, file.size);
+    return blob.slice(0, blob.size, TYPES.get(extensionOf(file.name)));
+  } finally {
+    pieces.close();
+  }
+}

@@ -1,0 +1,84 @@
+// Lists a ZIP file, and reads nothing but its directory.
+// This build of zip.js has no WebAssembly, which the page's security policy forbids.
+import {
+  configure,
+  Reader,
+  ZipReader,
+  type FileEntry,
+} from '@zip.js/zip.js/lib/zip-core-native.js';
+import { LIMITS } from '../limits';
+import type { Fault, ProblemCode, SourceFile } from '../types';
+import { cleanPath, nameOf } from './names';
+import { faultOf } from './pieces';
+
+// An entry occupies one of `maxWorkers` while its upload waits, also without web workers.
+configure({ useWebWorkers: false, maxWorkers: 64 });
+
+/** Stored, Deflate, and the Deflate64 that Windows uses for large files. */
+const METHODS = [0, 8, 9];
+
+/** Reads only on request. How far `Blob.stream()` reads ahead is up to the browser. */
+class SliceReader extends Reader<Blob> {
+  constructor(private readonly blob: Blob) {
+    super(blob);
+    this.size = blob.size;
+  }
+
+  async readUint8Array(offset: number, length: number): Promise<Uint8Array<ArrayBuffer>> {
+    return new Uint8Array(await this.blob.slice(offset, offset + length).arrayBuffer());
+  }
+}
+
+function faultOfEntry(entry: FileEntry): Fault | undefined {
+  if (entry.encrypted) return 'encrypted';
+  if (!METHODS.includes(entry.compressionMethod)) return 'compression';
+  const most = Math.max(entry.compressedSize * LIMITS.expansion, LIMITS.freeEntryBytes);
+  return entry.uncompressedSize > most ? 'expands' : undefined;
+}
+
+function fileOf(entry: FileEntry, archive: string): SourceFile {
+  const path = cleanPath(entry.filename);
+  return {
+    // Without the archive's name, so that a part that was downloaded twice counts once.
+    id: `${path}:${entry.uncompressedSize}:${entry.crc32}`,
+    path,
+    name: nameOf(path),
+    archive,
+    size: entry.uncompressedSize,
+    fault: faultOfEntry(entry),
+    content: () => entry.createReadable({ checkCrc32: true }),
+  };
+}
+
+async function whyUnlisted(zip: Blob, error: unknown): Promise<ProblemCode> {
+  const start = await zip
+    .slice(0, 2)
+    .text()
+    .catch(() => undefined);
+  if (start === undefined) return 'unreadable';
+  const message = String((error as Error | undefined)?.message);
+  if (/split zip/i.test(message) || start.startsWith('\x1f')) return 'not_zip';
+  return /encrypted/i.test(message) ? 'encrypted' : faultOf(error);
+}
+
+/** `room` is the number of entries that it may have. */
+export async function listZip(zip: File, room: number): Promise<SourceFile[] | ProblemCode> {
+  // No entry is written to a disk, so no name is dangerous.
+  const reader = new ZipReader(new SliceReader(zip), { filenameValidation: 'tolerant' });
+  const mostBytes = Math.max(zip.size * LIMITS.expansion, LIMITS.freeArchiveBytes);
+  const files: SourceFile[] = [];
+  let entries = 0;
+  let bytes = 0;
+  try {
+    for await (const entry of reader.getEntriesGenerator()) {
+      entries++;
+      bytes += entry.uncompressedSize;
+      if (entries > room) return 'too_many_files';
+      if (bytes > mostBytes) return 'expands';
+      if (!entry.directory) files.push(fileOf(entry, zip.name));
+    }
+  } catch (error) {
+    return whyUnlisted(zip, error);
+  }
+  return files;
+}
