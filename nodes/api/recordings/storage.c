@@ -69,6 +69,7 @@ static void get_storage(struct api_request *req)
                     JSON_INT("retain_days", l.retain_days), JSON_INT("retain_mib", l.retain_mib),
                     JSON_INT("quota_mib", l.quota_mib != 0 ? l.quota_mib : site.quota_mib),
                     JSON_INT("cluster_retain_days", site.retain_days),
+                    JSON_INT("cluster_retain_gib", site.retain_gib),
                     JSON_FLAG("clips", !l.no_clips), JSON_TAKE("exports", u.exports),
                     JSON_INT("cache_bytes", u.cached), JSON_INT("original_bytes", u.originals),
                     JSON_INT("counted_bytes", u.counted)));
