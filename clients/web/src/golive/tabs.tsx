@@ -57,6 +57,11 @@ const OwnCollections = later(
   async () =>
     (await withTexts('own_collections', import('../videos/manage/own_collections'))).OwnCollections,
 );
+const ImportPage = later(
+  async () => (await withTexts('import_page', import('../import/import_page'))).ImportPage,
+  undefined,
+  false,
+);
 const Trash = later(async () => (await withTexts('trash', import('./trash'))).Trash);
 const StoragePage = later(
   async () => (await withTexts('limits', import('../storage/limits'))).StoragePage,
@@ -92,6 +97,12 @@ function videoPages(channel: string, query: URLSearchParams): Section['pages'] {
       id: 'collections',
       title: t.collections,
       content: <OwnCollections channel={channel} id={id} />,
+    },
+    {
+      id: 'import',
+      title: t.importTab,
+      content: <ImportPage channel={channel} />,
+      isUnused: isOff('uploads'),
     },
     { id: 'trash', title: t.trash, content: <Trash channel={channel} />, isUnused: isOff('trash') },
     { id: 'storage', title: t.storage, content: <StoragePage channel={channel} /> },

@@ -33,7 +33,7 @@ export function forget(s: Sending): void {
   sendings.value = sendings.value.filter((other) => other !== s);
 }
 
-function hostFor(channel: string): SenderHost {
+export function hostFor(channel: string): SenderHost {
   return {
     network: nodes.network,
     transfer: transferWithProgress,

@@ -5,9 +5,10 @@ import { useLoaded } from '../app/hooks';
 import { toast } from '../app/toast';
 import { ask, type Upload, type UploadList } from '../net/api';
 import { Icon } from '../parts/icon';
-import { explain, generalText, type Why } from '../parts/problem';
-import { readsEnglish, t } from '../text';
+import { explain } from '../parts/problem';
+import { t } from '../text';
 import { size } from '../storage/size';
+import { refusalOf, refusalText } from './upload_refusal';
 import { UploadReview } from './upload_review';
 import { forget, send, sendings, type Sending } from './upload_sender';
 
@@ -30,28 +31,18 @@ interface Status {
   share?: number;
 }
 
-const UNSUPPORTED = 415;
-
-/** About a file, the node's own message is more exact. */
-function refusal(why: Why): string {
-  if (why.status === UNSUPPORTED && readsEnglish()) return generalText(why);
-  return t.uploadRefusals[why.code] ?? explain(why);
-}
-
 function statusOfSending({ file, sent, state, failure }: Sending): Status {
-  if (failure) return { text: refusal(failure) };
+  if (failure) return { text: refusalText(failure) };
   const text = t.uploadWaits[state] ?? t.uploadSent(size(sent), size(file.size));
   return { text, share: sent / (file.size || 1) };
 }
 
-function statusOfUpload(
-  { state, offset, length, percent, reason = '', message = '' }: Upload,
-  mayClose: boolean,
-): Status {
+function statusOfUpload(upload: Upload, mayClose: boolean): Status {
+  const { state, offset, length, percent } = upload;
   const converting = mayClose ? t.uploadConverting : t.uploadConvertingInQueue;
   if (state === 'receiving') return { text: t.uploadIncomplete, share: offset / length };
   if (state !== 'refused') return { text: converting(percent), share: percent / 100 };
-  return { text: refusal({ status: UNSUPPORTED, code: reason, message }) };
+  return { text: refusalText(refusalOf(upload)) };
 }
 
 function Row({ title, text, share, remove }: Status & { title: string; remove: () => void }) {

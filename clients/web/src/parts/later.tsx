@@ -7,10 +7,12 @@ import { CardsLoading } from './cards';
 export function later<Props extends object>(
   load: () => Promise<FunctionComponent<Props>>,
   Waiting: FunctionComponent = () => <CardsLoading n={2} />,
+  /** False for a large part that few people open: pages don't load it ahead. */
+  isPrepared = true,
 ): FunctionComponent<Props> {
   let known: FunctionComponent<Props> | undefined;
   const loadAndKeep = async () => (known = await load());
-  prepareWithScreens(loadAndKeep);
+  if (isPrepared) prepareWithScreens(loadAndKeep);
   return function Later(props) {
     const Part = useLoaded(loadAndKeep, '', 0, known).value;
     return Part ? <Part {...props} /> : <Waiting />;

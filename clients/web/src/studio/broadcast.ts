@@ -1,4 +1,5 @@
 // Starts and ends a broadcast of the open devices.
+import { keepOpen } from '../app/keep_open';
 import { toast } from '../app/toast';
 import { t } from '../text';
 import { problemOf } from './problem';
@@ -9,19 +10,9 @@ import { phase } from './state';
 import { capture, closeIfUnused, resetProblem, sender, warn } from './studio';
 import { hasEncoders } from './support';
 
-/** A phone that locks its screen stops the camera. A hidden page loses the lock. */
-async function stayAwake(until: AbortSignal): Promise<void> {
-  const lock = await navigator.wakeLock?.request('screen').catch(() => undefined);
-  if (until.aborted) await lock?.release();
-  else until.addEventListener('abort', () => void lock?.release());
-}
-
 function guardPage(running: Sender, until: AbortSignal): void {
-  const options = { signal: until };
-  window.addEventListener('beforeunload', (event) => event.preventDefault(), options);
-  window.addEventListener('pagehide', () => running.close(), options);
-  document.addEventListener('visibilitychange', () => void stayAwake(until), options);
-  void stayAwake(until);
+  keepOpen(until); // a phone that locks its screen stops the camera
+  window.addEventListener('pagehide', () => running.close(), { signal: until });
 }
 
 export async function start(channel: string): Promise<void> {
