@@ -6,6 +6,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { sampleVideos, takeout } from '../import/exports.mjs';
 import { launch, openAs, pressOn } from '../lib/browser.mjs';
 import { top, until } from '../lib/cluster.mjs';
 import { publish } from '../lib/stream.mjs';
@@ -59,6 +60,18 @@ async function askForHelp(page) {
   await page.keyboard.press('Enter');
 }
 
+/** The first two videos can't be told apart. */
+async function chooseExport(page) {
+  const titles = ['Treffen', 'Treffen', 'W'.repeat(100)];
+  const videos = sampleVideos(3).map((video, i) => ({ ...video, title: titles[i] }));
+  await page.locator('.import input').first().setInputFiles(takeout(site.cluster.dir, { videos }));
+}
+
+const withExport = (action) => async (page, texts) => {
+  await chooseExport(page);
+  await press(action)(page, texts);
+};
+
 /** By person: name, path, a selector of what is loaded last, and a step that leads there. */
 const SCREENS = {
   visitor: [
@@ -111,6 +124,10 @@ const SCREENS = {
     ['bulk-delete', '/-/go-live/mara/videos', 'dialog form', withVideos('delete')],
     ['collections', '/-/go-live/mara/collections', '.ordered li'],
     ['collection-editor', '/-/go-live/mara/collections?edit=COLLECTION', '.ordered li'],
+    ['import', '/-/go-live/mara/import', '.import input'],
+    ['import-review', '/-/go-live/mara/import', '.import tbody', chooseExport],
+    ['import-pairing', '/-/go-live/mara/import', 'dialog form', withExport('importPair')],
+    ['import-columns', '/-/go-live/mara/import', 'dialog form', withExport('importAssignColumns')],
     ['trash', '/-/go-live/mara/trash', '.panel .box'],
     ['storage', '/-/go-live/mara/storage', '[name=retain_mib]'],
     ['library', '/mara/videos', '.card h3'],
