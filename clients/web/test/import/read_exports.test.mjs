@@ -121,6 +121,13 @@ test('a video in two exports is one, with the stricter privacy', async () => {
   assert.deepEqual(archive.looseFiles, []);
 });
 
+test('yt-dlp without videos adds thumbnails and captions to Takeout', async () => {
+  const sideFiles = make.ytdlpFiles({ videos }).filter(([path]) => !path.includes('.mp4'));
+  const archive = await readFolder([...make.takeoutFiles({ videos }), ...sideFiles]);
+  assert.equal(archive.videos.filter((v) => v.file && v.thumbnail && v.captions[0]).length, 6);
+  assert.deepEqual([archive.problems, archive.videos.flatMap(codes)], [[], []]);
+});
+
 test('details are fitted to the limits of a node, and that is reported', async () => {
   const fields = {
     id: 'ä b',

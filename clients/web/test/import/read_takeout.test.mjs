@@ -78,6 +78,7 @@ test('takeout: a table that was saved again reads the same', async () => {
       rows().map((row) => row.reverse()),
     ),
     grouped: text.replace('93000', '93.000').replace(',5000', ',"5,000.00"'),
+    units: text.replace('93000', '９３０００ ms'),
     scientific: text.replace('93000', '"9,3E+04"'),
     serial: text.replace(DATE, '43538.2125'),
     american: text.replace(DATE, '3/14/2019 5:06 AM'),
@@ -234,6 +235,11 @@ test('match: equal names need different durations', async () => {
   }
 });
 
+test('match: punctuation does not decide while a file is missing', async () => {
+  const dropped = (files) => [['Talk.mp4', files[1][1]], ...files.slice(2)];
+  assert.deepEqual(await outcomes(titled('Talk', 'Talk!'), dropped), ['ambiguous', 'ambiguous']);
+});
+
 test('match: a row without an id keeps its file from a namesake', async () => {
   const videos = [video(0, 'Talk', { id: '#NAME?', privacy: 'private' }), ...titled('Talk', 'B')];
   const withoutSecond = (files) => files.filter((_, i) => i !== 1);
@@ -301,6 +307,17 @@ test('playlists: their order, privacy, cut names and foreign videos', async () =
     );
     assert.deepEqual(codes(archive), ['ambiguous_playlist', 'ambiguous_playlist']);
   }
+});
+
+test('playlists: columns that were moved or added', async () => {
+  const archive = await readFolder([
+    ...takeoutFiles({ videos: titled('A') }),
+    ['p/lists.csv', 'Playlist Visibility;Playlist Title;Playlist ID\nPublic;Best;PL0123456789AB'],
+    ['p/Best-videos.csv', `Note,Video ID,Added\ngood,vid00000000,${DATE}`],
+  ]);
+  const [{ title, privacy, videos }] = archive.collections;
+  assert.deepEqual([title, privacy, videos], ['Best', 'public', ['youtube:vid00000000']]);
+  assert.deepEqual([archive.videos.length, archive.problems], [1, []]);
 });
 
 test('playlists: the older layout, with the videos below the playlist', async () => {

@@ -8,6 +8,8 @@ import { textOf, urlOf, type Fields } from './values';
 import { hashOf, newVideo, sourceOf, youTubeUrls } from './video';
 
 const INFO = /\.info\.json$/i;
+/** Of one video. YouTube offers captions in some hundred languages. */
+const FILES_MAX = 1000;
 const CAPTION_FORMATS = /\.(vtt|srt|ass|ssa|lrc|ttml|dfxp|srv[123]|json3)$/i;
 /** Others, such as `needs_auth`, don't tell whether the video was listed. */
 const PRIVACY = new Map<string, Privacy>([
@@ -39,7 +41,8 @@ export type Info = VideoInfo | PlaylistInfo;
 
 const extractorOf = (f: Fields) => textOf(f.extractor || f.extractor_key || f.ie_key).toLowerCase();
 const siteOf = (fields: Fields) => extractorOf(fields).split(':')[0] || 'generic';
-const privacyOf = (f: Fields) => PRIVACY.get(textOf(f.availability).trim()) ?? 'unknown';
+const privacyOf = (f: Fields) =>
+  PRIVACY.get(textOf(f.availability).trim().toLowerCase()) ?? 'unknown';
 const playlistSource = (f: Fields, id: string) => sourceOf(siteOf(f), `playlist/${id}`);
 
 function sourceOfVideo(fields: Fields): string {
@@ -143,7 +146,7 @@ function finderOf(files: SourceFile[], infos: VideoInfo[]): (info: VideoInfo) =>
   const byId = groupBy(strays, (file) => /\[([^[\]/]{1,200})\]$/.exec(baseOf(file.path))?.[1]);
   const sharing = groupBy(infos, (info) => info.id);
   return (info) => {
-    const named = byBase.get(info.base) ?? [];
+    const named = byBase.get(info.base)?.slice(0, FILES_MAX) ?? [];
     if (sharing.get(info.id)!.length > 1) return named;
     return [...named, ...(byId.get(info.id) ?? [])];
   };

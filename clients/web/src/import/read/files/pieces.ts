@@ -35,7 +35,7 @@ export function faultOf(error: unknown): Fault {
 }
 
 /** The bytes from `start` to `end` of a stream. */
-class Window {
+class StreamWindow {
   start = 0;
   private end = 0;
   private chunks: Uint8Array[] = [];
@@ -83,7 +83,7 @@ class FilePieces implements Pieces {
   readonly size: number;
   readonly name: string;
   error?: ReadError;
-  private window?: Window;
+  private window?: StreamWindow;
   private isClosed = false;
 
   constructor(private readonly file: SourceFile) {
@@ -115,7 +115,7 @@ class FilePieces implements Pieces {
       return content.slice(from, to);
     }
     if (this.window && from < this.window.start) this.forget();
-    this.window ??= new Window(content(), this.size);
+    this.window ??= new StreamWindow(content(), this.size);
     const parts = await this.window.moveTo(from, to);
     // A cancelled stream ends like an intact one, but without the check.
     if (this.isClosed) throw new ReadError('unreadable', path);

@@ -57,9 +57,9 @@ export function videoIdColumn(columns: Column[]): Column | undefined {
 }
 
 export function playlistIdColumn(columns: Column[]): Column | undefined {
-  const first = columns.find((column) => column.values.length > 0);
   const isNamed = (c: Column) => isHeaderOf('id', c.header) && isHeaderOf('playlist', c.header);
-  return first && (isNamed(first) || hasIds(first, PLAYLIST_ID)) ? first : undefined;
+  const first = columns.find((column) => column.values.length > 0);
+  return columns.find(isNamed) ?? (first && hasIds(first, PLAYLIST_ID) ? first : undefined);
 }
 
 export function privacyColumn(columns: Column[]): Column | undefined {

@@ -44,15 +44,22 @@ const bytesOf = (text: string) => new TextEncoder().encode(text).length;
 
 class Names<Row extends Titled> {
   private readonly index: TitleIndex<Row>;
-  private readonly longestBytes: number;
+  private readonly longest = { bytes: 0, characters: 0 };
+  /** The names of the files, by their keys. */
+  private readonly names: Map<string, string[]>;
   /** The keys of names that also exist with a counter. */
   private readonly numbered = new Set<string>();
   private budget = COMPARISONS_MAX;
 
   constructor(rows: Row[], files: SourceFile[]) {
     this.index = new TitleIndex(rows);
-    this.longestBytes = files.reduce((most, f) => Math.max(most, bytesOf(stemOf(f.name))), 0);
-    for (const name of files.map((file) => this.nameOf(file))) {
+    const names = files.map((file) => this.nameOf(file));
+    this.names = groupBy(names, keyOf);
+    for (const name of names) {
+      this.longest.bytes = Math.max(this.longest.bytes, bytesOf(name));
+      this.longest.characters = Math.max(this.longest.characters, [...name].length);
+    }
+    for (const name of names) {
       if (this.hasCounter(name)) this.numbered.add(keyOf(withoutCounter(name)));
     }
   }
@@ -82,15 +89,16 @@ class Names<Row extends Titled> {
   private hasCounter(name: string): boolean {
     const base = withoutCounter(name);
     if (base === name) return false;
-    if (!this.isWholeTitle(name) || this.index.named(base).length > 1) return true;
-    return this.mayBeCut(name) && this.index.longerThan(base, 1).length > 1;
+    const longer = this.mayBeCut(name) && keyOf(base) ? this.index.longerThan(base, 1) : [];
+    return this.index.named(base).length + longer.length > 1 || !this.isWholeTitle(name);
   }
 
   /** No name is cut much shorter than the longest one. */
   private mayBeCut(name: string): boolean {
     const characters = [...name].length;
     if (characters >= CUT_CHARACTERS.least && characters <= CUT_CHARACTERS.most) return true;
-    return bytesOf(name) >= Math.max(this.longestBytes - 8, 20);
+    const isNear = (length: number, longest: number) => length >= Math.max(longest - 8, 20);
+    return isNear(characters, this.longest.characters) || isNear(bytesOf(name), this.longest.bytes);
   }
 
   private rowsFor(name: string): Omit<Claim<Row>, 'file'> {
@@ -105,13 +113,15 @@ class Names<Row extends Titled> {
       // A counter proves a second video of that name. Its row may be in a missing part.
       return { rows, needsProof: named.length + longer.length < 2 || !(named.length || mayBeCut) };
     }
-    // Punctuation tells titles apart, unless Takeout has found their names equal.
-    const isPlain = !this.numbered.has(keyOf(name)) && !mayBeCut;
+    // Punctuation tells titles apart only if each of them has a file without a counter.
+    const key = keyOf(name);
+    const hasAll = this.names.get(key)!.length >= named.length;
+    const isPlain = hasAll && !this.numbered.has(key) && !mayBeCut;
     const exact = isPlain ? named.filter((row) => spellsWhole(name, row.title)) : [];
     this.budget -= exact.length > 0 ? named.length : 0;
     if (exact.length > 0) return { rows: exact, needsProof: false };
     const isLong = mayBeCut && bytesOf(name) >= CUT_CHARACTERS.least;
-    const needsProof = named.length === 0 ? !isLong : keyOf(name) === '';
+    const needsProof = named.length === 0 ? !isLong : key === '';
     return { rows: [...named, ...longer], needsProof };
   }
 }

@@ -8,6 +8,7 @@ import { CHANNEL_ID, idIn, VIDEO_ID, type Sheet } from './sheet';
 import { keyOf, spellsWhole, TitleIndex, withoutCounter } from './titles';
 
 type Playlist = Reading['collections'][number];
+type Names = TitleIndex<{ title: string }>;
 
 const CUT_CHARACTERS_MIN = 40;
 const playlistSource = (id: string) => sourceOf('youtube', `playlist/${id}`);
@@ -16,20 +17,19 @@ const videoSource = (cell?: string) => sourceOf('youtube', idIn(cell));
 export const listsPlaylists = (sheet: Sheet) => playlistIdColumn(columnsOf(sheet)) !== undefined;
 
 /** In an unknown language, it is the one column whose values begin the names of files. */
-function titleColumn(columns: Column[], names: string[]): Column | undefined {
+function titleColumn(columns: Column[], files: Names): Column | undefined {
   const [named] = headed(columns, 'title');
   if (named) return named;
-  const files = new TitleIndex(names.map((title) => ({ title })));
   const isName = (value: string) => keyOf(value) && files.longerThan(value, 0).length > 0;
   const counts = columns.map(({ values }) => new Set(values.filter(isName)).size);
   return Math.max(...counts) > 0 ? columns[counts.indexOf(Math.max(...counts))] : undefined;
 }
 
-function playlistsIn(sheet: Sheet, names: string[], privacyOf: (word: string) => Privacy) {
+function playlistsIn(sheet: Sheet, files: Names, privacyOf: (word: string) => Privacy) {
   const all = columnsOf(sheet);
   const id = playlistIdColumn(all)!;
   const free = all.filter((c) => c !== id && !isNumbered(c) && !hasIds(c, CHANNEL_ID));
-  const title = titleColumn(free, names);
+  const title = titleColumn(free, files);
   const [description] = headed(free, 'description');
   const privacy = privacyColumn(free.filter((c) => c !== title && c !== description));
   const playlists: Playlist[] = [];
@@ -52,14 +52,13 @@ function playlistsIn(sheet: Sheet, names: string[], privacyOf: (word: string) =>
   return playlists;
 }
 
-/** The column of ids, if the sheet has nothing else but the times when they were added. */
+/** The column of ids, if the sheet is beside the playlists, or has only ids and times. */
 function memberColumn(sheet: Sheet, folders: Set<string>): Column | undefined {
   const all = columnsOf(sheet);
   const id = videoIdColumn(all);
+  if (folders.has(folderOf(sheet.file.path))) return id;
   const others = all.filter((column) => column !== id && column.values.length > 0);
-  if (others.length > 1) return undefined;
-  // The table of places has only ids too, if no video has a place.
-  return others.some(hasDates) || folders.has(folderOf(sheet.file.path)) ? id : undefined;
+  return others.length === 1 && hasDates(others[0]) ? id : undefined;
 }
 
 /** The word "videos" is translated, and may be cut. The likeliest title is first. */
@@ -87,14 +86,17 @@ function playlistsNamed(name: string, index: TitleIndex<Playlist>): Playlist[] {
   return [];
 }
 
+/** `tables` are those of videos, and `sheets` are all others. */
 export function readPlaylists(
   sheets: Sheet[],
+  tables: Sheet[],
   privacyOf: (word: string) => Privacy,
 ): Omit<Reading, 'videos'> {
   const lists = new Set(sheets.filter(listsPlaylists));
   const others = sheets.filter((sheet) => !lists.has(sheet));
-  const names = others.map((sheet) => stemOf(sheet.file.name));
+  const names = new TitleIndex(others.map((sheet) => ({ title: stemOf(sheet.file.name) })));
   const folders = new Set([...lists].map((sheet) => folderOf(sheet.file.path)));
+  for (const sheet of tables) folders.delete(folderOf(sheet.file.path)); // all tables are in one
   const collections = [...lists].flatMap((sheet) => playlistsIn(sheet, names, privacyOf));
   const index = new TitleIndex([...new Map(collections.map((p) => [p.source, p])).values()]);
   const problems: Problem[] = [];

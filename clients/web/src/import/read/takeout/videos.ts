@@ -23,7 +23,8 @@ export interface TakeoutReading extends Reading {
 const QUESTIONS_MAX = 20;
 
 /** Milliseconds are whole, so "93.000" and "93,000" are both 93 s. */
-function durationOf(cell: string): number | undefined {
+function durationOf(given: string): number | undefined {
+  const cell = given.normalize('NFKC').replace(/ ?ms$/, '');
   const grouped = /^(\d{1,3}(?:[.,'’\s]\d{3})+)(?:[.,]\d\d?)?$/.exec(cell)?.[1];
   const ms = Number(grouped?.replace(/\D/g, '') ?? cell.replace(',', '.'));
   return ms > 0 && Number.isFinite(ms) ? Math.round(ms) : undefined;
@@ -169,7 +170,7 @@ export function readTakeout(
   if (lacking > 0 && !tables.some((table) => table.needsOwner)) {
     rows.problems.push({ code: 'missing_files', detail: String(lacking) });
   }
-  const playlists = readPlaylists(others, (word) => rows.privacyOf(word));
+  const playlists = readPlaylists(others, [...found.keys()], (word) => rows.privacyOf(word));
   const problems = [...rows.problems, ...playlists.problems];
   return { videos, collections: playlists.collections, problems, tables, inDoubt };
 }
