@@ -8,7 +8,8 @@
 #include "media/worker/convert.h"
 #include "media/worker/thumbnail.h"
 
-#define POSTER_LINES 360
+#define POSTER_LINES       360
+#define LARGE_POSTER_LINES 720
 
 struct worker {
     int fd;
@@ -17,7 +18,7 @@ struct worker {
     struct bytes result;
 };
 
-static int poster(const struct mp4 *m, const uint8_t *segment, struct bytes *out)
+static int poster(const struct mp4 *m, const uint8_t *segment, uint32_t lines, struct bytes *out)
 {
     struct codec_video codec;
     struct wire_video picture;
@@ -27,7 +28,7 @@ static int poster(const struct mp4 *m, const uint8_t *segment, struct bytes *out
     if (rc != 0) {
         return rc;
     }
-    thumbnail_put(out, &codec, &picture, 0, POSTER_LINES);
+    thumbnail_put(out, &codec, &picture, 0, lines);
     if (wire_next(out->data, out->len, &frame, NULL) <= 0 ||
         wire_get_thumbnail(&frame, &jpeg) < 0) {
         return WEIR_EPROTO;
@@ -64,10 +65,15 @@ static int run_converting(struct worker *w, enum mp4_message message, const uint
     return rc == 0 ? mp4_index(w->mp4, &w->result) : rc;
 }
 
+static int run_poster(struct worker *w, const uint8_t *segment, size_t n, uint32_t lines)
+{
+    const int rc = mp4_segment(w->mp4, segment, n, false);
+    return rc == 0 ? poster(w->mp4, segment, lines, &w->result) : rc;
+}
+
 static int run(struct worker *w, enum mp4_message message, const uint8_t *data, size_t n)
 {
     const struct convert_events events = {w, on_init, on_fragment};
-    int rc = 0;
     switch (message) {
     case MP4_STRICT:
         mp4_be_strict(w->mp4);
@@ -84,8 +90,9 @@ static int run(struct worker *w, enum mp4_message message, const uint8_t *data, 
     case MP4_INDEX:
         return mp4_index(w->mp4, &w->result);
     case MP4_POSTER:
-        rc = mp4_segment(w->mp4, data, n, false);
-        return rc == 0 ? poster(w->mp4, data, &w->result) : rc;
+        return run_poster(w, data, n, POSTER_LINES);
+    case MP4_LARGE_POSTER:
+        return run_poster(w, data, n, LARGE_POSTER_LINES);
     }
     return WEIR_EPROTO;
 }

@@ -1,7 +1,7 @@
 /* `weir mp4`: makes the index of an MP4 file, or a poster, inside the sandbox.
  *
- * It reads messages of a letter, a le32 length and that many bytes. After MP4_INDEX or MP4_POSTER
- * it writes the result and exits.
+ * It reads messages of a letter, a le32 length and that many bytes. After MP4_INDEX or a poster it
+ * writes the result and exits.
  *
  * A worker that converts (media/worker/convert.h) writes the new segments as they are made. The
  * index at the end is then theirs. */
@@ -20,7 +20,8 @@ enum mp4_message {
     MP4_SEGMENT = 's',
     MP4_JUMP = 'j', /* a segment after a cut or a discontinuity */
     MP4_INDEX = 'x',
-    MP4_POSTER = 'p', /* the only segment; the result is a JPEG */
+    MP4_POSTER = 'p',       /* the only segment; the result is a JPEG */
+    MP4_LARGE_POSTER = 'l', /* the same */
 };
 enum mp4_exit { MP4_EXIT_OK, MP4_EXIT_FAILED, MP4_EXIT_CODEC, MP4_EXIT_LONG };
 

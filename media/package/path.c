@@ -186,6 +186,10 @@ static bool parse_of_broadcast(struct edge_path *p, char *name)
         p->target = EDGE_PREVIEW;
         return strip_suffix(name, ".jpg") && edge_number_parse(name, UINT32_MAX, &p->msn);
     }
+    if (strcmp(name, "poster.jpg") == 0) {
+        p->target = EDGE_POSTER;
+        return true;
+    }
     p->target = strcmp(name, "video.mp4") == 0 ? EDGE_EXPORT : EDGE_VOD_THUMB;
     return p->target == EDGE_EXPORT || strcmp(name, "thumb.jpg") == 0;
 }

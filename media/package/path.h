@@ -12,6 +12,7 @@
  *   /hls/<channel>/<broadcast>/<rendition>/seg-<msn>.m4s      of captions: .vtt
  *   /hls/<channel>/<broadcast>/<rendition>/part-<msn>.<part>.m4s
  *   /hls/<channel>/<broadcast>/preview-<seconds>.jpg
+ *   /hls/<channel>/<broadcast>/poster.jpg                     the thumbnail, but large
  *   /hls/<channel>/<broadcast>/video.mp4                      the export
  *   /hls/<channel>/<broadcast>/clip-<id>/...                  master.m3u8, <rendition>.m3u8,
  *                                                             thumb.jpg, video.mp4
@@ -58,6 +59,7 @@ enum edge_target {
     EDGE_CLIP_PLAYLIST,
     EDGE_CLIP_THUMB,
     EDGE_CLIP_VIDEO,
+    EDGE_POSTER,
     EDGE_TARGETS
 };
 

@@ -26,6 +26,7 @@ extern const struct endpoint api_chat_send[], api_chatters[], api_code_login[];
 extern const struct endpoint api_multitrack[], api_proxy_check[];
 extern const struct endpoint api_alert_design[], api_alert_files[];
 extern const struct endpoint api_automatic_captions[];
+extern const struct endpoint api_sitemap[];
 
 const struct endpoint *const api_routes[] = {
     api_site,
@@ -132,6 +133,7 @@ const struct endpoint *const api_routes[] = {
     api_holidays,
     api_event_dates,
     api_search,
+    api_sitemap,
     api_webhooks,
     api_openapi,
     api_asyncapi,

@@ -20,7 +20,7 @@
  *   hls/media.c            init segments, segments, parts, thumbnails
  *   hls/text.c             renditions of timed text
  *   hls/clip.c             playlists and lists of clips
- *   hls/movies.c           posters and MP4 indexes of clips, made on demand
+ *   hls/movies.c           posters, and MP4 indexes of clips, made on demand
  *   hls/download.c         MP4 files
  *   instant/               instant mode
  *   library/               a channel's videos by order, search and collection
@@ -33,13 +33,14 @@
  *   listings/publish.c     the live channels of this node, for the directory
  *   listings/kept.c        rendered answers
  *   site/static.c          files of the page
- *   site/address.c         addresses of the page, and the site's URL
+ *   site/address.c         addresses of the page
  *   site/page.c            the page for each address
  *   site/subject.c         what it is about
  *   site/page_head.c       its title, preview, first data, and text without scripts
  *   site/oembed.c          /api/oembed
  *   site/feed.c            /<channel>/feed.atom
- *   site/text.c            text of users in HTML, XML and URLs
+ *   site/video_object.c    a public recording for search engines and downloaders
+ *   site/robots.c          /robots.txt
  *
  * All on the front loop. */
 #ifndef NODES_EDGE_H
@@ -316,7 +317,7 @@ void edge_clip_playlist(struct edge *e, struct http_exchange *ex, const struct e
 
 int edge_movies_new(struct edge *e, struct edge_movies **ret_movies);
 void edge_movies_free(struct edge_movies *movies); /* may be NULL */
-/* The poster or the MP4 file of a clip. */
+/* The poster of a recording or a clip, or the MP4 file of a clip. */
 void edge_movie(struct edge *e, struct http_exchange *ex, const struct edge_path *path);
 /* `index`: of a clip, borrowed; NULL: that of the export. */
 void edge_download(struct edge *e, struct http_exchange *ex, const struct edge_path *path,

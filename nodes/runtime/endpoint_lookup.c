@@ -120,13 +120,24 @@ bool endpoint_allows(const struct node *node, const char *method, const char *pa
     return true;
 }
 
-/* Links to pages and feeds carry any parameters. Of those, only a ticket changes the answer. */
+static bool has_own_parameter(const struct endpoint *e, struct http_exchange *ex)
+{
+    for (const struct field *field = e->takes; field != NULL && field->name != NULL; field++) {
+        if (http_query(ex, field->name) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Links to pages and feeds carry any parameters. Of those, only a ticket and the row's own ones
+ * change the answer. */
 static const char *parameters_of(const struct endpoint *e, struct http_exchange *ex)
 {
-    if (e->cache_by != NULL) {
+    bool is_page = folder_of(e->path)->caching == CACHED_PAGE;
+    if (e->cache_by != NULL && (!is_page || has_own_parameter(e, ex))) {
         return e->cache_by;
     }
-    bool is_page = folder_of(e->path)->caching == CACHED_PAGE;
     return is_page && http_query(ex, WATCH_TICKET_PARAMETER) == NULL ? NULL : "";
 }
 

@@ -139,6 +139,7 @@ find_stray_files() {
         tests/trials/transactions.test.mjs) ;; # the same
         tests/trials/multitrack.test.mjs) ;; # likewise: ./dev multitrack
         tests/trials/traefik.test.mjs) ;; # likewise: ./dev traefik
+        tests/trials/yt_dlp.test.mjs) ;; # likewise: ./dev yt-dlp
         tests/trials/whisper.test.mjs) ;; # likewise: ./dev whisper
         tests/*.c) grep -qF "/$file" build-asan/build.ninja || echo "no test compiles $file" ;;
         *.c) ;;

@@ -226,6 +226,7 @@ static const struct operation hls[] = {
     OPERATION("GET", "/hls/NAME/vod/ID.m3u8", "getVodPlaylist"),
     OPERATION("GET", "/hls/NAME/ID/thumb.jpg", "getThumbnail"),
     OPERATION("GET", "/hls/NAME/ID/preview-SECONDS.jpg", "getPreviewFrame"),
+    OPERATION("GET", "/hls/NAME/ID/poster.jpg", "getPoster"),
     OPERATION("GET", "/hls/NAME/ID/video.mp4", "downloadExport"),
     OPERATION("GET", "/hls/NAME/ID/clip-CLIP/master.m3u8", "getClipPlaylist"),
     OPERATION("GET", "/hls/NAME/ID/clip-CLIP/thumb.jpg", "getClipThumbnail"),
@@ -374,6 +375,7 @@ static const struct operation schedule[] = {
 static const struct operation search[] = {
     OPERATION("GET", "/api/search", "search"),
     OPERATION("GET", "/api/videos", "listVideos"),
+    OPERATION("GET", "/sitemap.xml", "getSitemap"),
     OPERATION("GET", "/api/me/search", "searchAsUser"),
     OPERATION("GET", "/api/me/videos", "listVideosForUser"),
     OPERATION("GET", "/api/streams", "listStreams"),

@@ -240,6 +240,15 @@ static int scan_rows(struct search_finder *f, enum search_statement which, const
     return rc;
 }
 
+static enum search_statement find_statement(const struct search_finder *f, enum search_list list)
+{
+    const struct search_video_statements *videos = &search_video_statements[f->order];
+    if (list != SEARCH_BROADCASTS) {
+        return lists[list].find;
+    }
+    return f->reads_details ? videos->find_details : videos->find;
+}
+
 static int scan_expression(struct search_finder *f, struct scan *scan)
 {
     struct search_index *index = f->index;
@@ -254,9 +263,7 @@ static int scan_expression(struct search_finder *f, struct scan *scan)
     uint64_t began_ns = env_now_ns(index->file.env);
     const struct cpu_limit limit = cpu_limit_start(index->file.env, share_ns);
     index->limit = f->is_limited ? &limit : NULL;
-    const bool has_details = scan->list == SEARCH_BROADCASTS && f->reads_details;
-    int rc = scan_rows(f, has_details ? SEARCH_DETAILS_FIND : lists[scan->list].find,
-                       (const char *)f->expression.data, scan);
+    int rc = scan_rows(f, find_statement(f, scan->list), (const char *)f->expression.data, scan);
     uint64_t took_ns = MIN(env_now_ns(index->file.env) - began_ns, share_ns);
     f->left_ns -= MIN(took_ns, f->left_ns);
     return rc;
@@ -479,12 +486,12 @@ int search_find_newest(struct search_finder *f, struct search_cursor *cursor,
                         .rows_left = hits->max,
                         .take = take_by_age,
                         .hits = hits};
-    int rc = scan_rows(f, SEARCH_BROADCASTS_ALL, "", &scan);
+    int rc = scan_rows(f, search_video_statements[f->order].all, "", &scan);
     if (rc >= 0 && f->scopes != NULL) {
         scan.place = cursor->id | SEARCH_PROTECTED;
         scan.last_place = INT64_MAX;
         scan.rows_left = hits->max;
-        rc = scan_rows(f, SEARCH_BROADCASTS_FIND, f->scopes, &scan);
+        rc = scan_rows(f, search_video_statements[f->order].find, f->scopes, &scan);
     }
     if (hits->n == hits->max) {
         *cursor = hits->at[hits->n - 1].behind;

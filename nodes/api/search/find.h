@@ -19,8 +19,9 @@ struct search_hits {
 
 struct search_finder {
     struct search_index *index;
-    const char *scopes; /* as in the query */
-    bool reads_details; /* the same */
+    const char *scopes;      /* as in the query */
+    bool reads_details;      /* the same */
+    enum search_order order; /* the same */
     struct search_terms terms;
     bool is_limited;
     uint64_t left_ns;

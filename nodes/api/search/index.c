@@ -7,6 +7,7 @@
 
 #include <sodium.h>
 
+#include "base/crc32c.h"
 #include "base/text/strbuf.h"
 #include "nodes/site/gate/words.h"
 
@@ -347,6 +348,13 @@ static int64_t hash_of(const char *name, uint64_t id)
     return (int64_t)(hash >> (64 - SEARCH_HASH_BITS));
 }
 
+static int64_t map_key_of(const struct row *row)
+{
+    uint8_t number[8];
+    store_le64(number, row->number);
+    return crc32c(crc32c(0, row->channel, strlen(row->channel)), number, sizeof(number));
+}
+
 /* --- Channels --- */
 
 bool search_language_key(const char *language, unsigned n_parts,
@@ -412,6 +420,7 @@ static int put_channel_row(struct search_index *index, const struct search_chann
     row_text(index, &row, 13, tags);
     row_text(index, &row, 14, c->description);
     row_text(index, &row, 15, row.scope);
+    row_number(index, &row, 16, map_key_of(&row));
     int rc =
         bind_category_id(index->statements[SEARCH_CHANNEL_ADD], 8, is_public ? category : "", err);
     if (rc == 0) {
@@ -484,6 +493,9 @@ int search_index_broadcast(struct search_index *index, const struct search_broad
     /* Uploads of one second keep their order. */
     row.id = newest_first(b->started_ms) + ((999 - b->started_ms % 1000) << MS_BITS) +
              (hash_of(b->channel, b->id) >> MS_BITS);
+    const int64_t dated_id =
+        b->date_ms != 0 ? newest_first(b->date_ms) + hash_of(b->channel, b->id) : row.id;
+    const int64_t distance = dated_id - row.id;
     row_begin(&row, b->reach);
     row_text(index, &row, 4, b->title);
     row_text(index, &row, 5, b->category);
@@ -495,6 +507,8 @@ int search_index_broadcast(struct search_index *index, const struct search_broad
     row_text(index, &row, 11, b->thumbnail_query);
     row_text(index, &row, 12, b->description != NULL ? b->description : "");
     row_text(index, &row, 13, b->chapters != NULL ? b->chapters : "");
+    row_number(index, &row, 14, distance);
+    row_number(index, &row, 15, map_key_of(&row));
     return video_put(index, &row, b->partition, err);
 }
 

@@ -27,7 +27,7 @@
 #include "views/recording/recording.h"
 
 #define SEARCH_FILE_NAME    "search.db"
-#define SEARCH_FILE_VERSION 4
+#define SEARCH_FILE_VERSION 5
 extern const struct search_file_kind search_index_kind;
 
 #define SEARCH_RESULTS_MAX   50
@@ -148,13 +148,17 @@ struct search_note {
     bool is_stream;  /* this is that row */
 };
 
+/* Of broadcasts. By date, one without a date of its own has its start. */
+enum search_order { SEARCH_BY_START, SEARCH_BY_DATE, SEARCH_ORDERS };
+
 struct search_query {
     char text[SEARCH_QUERY_MAX + 1];
     bool is_newest;     /* all broadcasts by their age; the other lists must have ended */
     bool suggests;      /* `meant`, if it finds nothing */
     bool reads_details; /* also the descriptions and chapters of videos */
     unsigned limit;     /* of each list */
-    const char *scopes; /* scope.h; NULL: only public rows */
+    enum search_order order;
+    const char *scopes;                                      /* scope.h; NULL: only public rows */
     struct search_cursor at[SEARCH_LISTS];                   /* the query advances them */
     struct search_note notes[SEARCH_LISTS][SEARCH_ROWS_MAX]; /* out */
 };
@@ -175,5 +179,24 @@ struct search_language_page {
 };
 int search_index_names(struct search_index *index, const struct search_language_page *page,
                        unsigned limit, json_t **ret_names, struct error *err);
+
+/* --- All public channels or broadcasts, for the sitemap (map.c) --- */
+
+/* Each row has a key below this, which is a hash of its name. So equal ranges of keys have about
+ * equally many rows, and a row stays in its range. */
+#define SEARCH_MAP_KEYS (INT64_C(1) << 32)
+#define SEARCH_MAP_ROWS 128 /* of one step */
+
+struct search_map {
+    enum search_list list; /* SEARCH_CHANNELS or SEARCH_BROADCASTS */
+    bool only_counts;
+    int64_t key, id; /* of the last row that was read; at first, the range's start and 0 */
+    int64_t end_key; /* behind the range */
+    uint64_t n_read;
+    bool has_ended;
+};
+/* Advances `map`. The result is an array of the next items, which is empty with `only_counts`. */
+int search_index_map(struct search_index *index, struct search_map *map, json_t **ret_items,
+                     struct error *err);
 
 #endif

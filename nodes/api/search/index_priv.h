@@ -14,7 +14,10 @@
  *   bit 62       protected
  *   bit 61       channels: not live, or protected
  *   bits 20..60  channels: seconds since 1970; others: seconds until SEARCH_END_S
- *   bits 0..19   hash of the name; broadcasts: the milliseconds, and 10 bits of the hash */
+ *   bits 0..19   hash of the name; broadcasts: the milliseconds, and 10 bits of the hash
+ *
+ * A broadcast has a second id of that form, for its own date. Many videos can share a date, so all
+ * 20 bits are the hash. A query SEARCH_BY_DATE uses only that id. */
 #define SEARCH_PROTECTED (1ll << 62)
 #define SEARCH_NOT_LIVE  (1ll << 61)
 #define SEARCH_END_S     (1ll << 40)
@@ -56,6 +59,12 @@ enum search_statement {
     SEARCH_DETAILS_FIND,
     SEARCH_BROADCASTS_ALL,
     SEARCH_BROADCAST_READ,
+    SEARCH_DATED_FIND,
+    SEARCH_DATED_DETAILS_FIND,
+    SEARCH_DATED_ALL,
+    SEARCH_DATED_READ,
+    SEARCH_CHANNELS_MAPPED,
+    SEARCH_BROADCASTS_MAPPED,
     SEARCH_CLIPS_FIND,
     SEARCH_CLIP_READ,
     SEARCH_GONE_APPLY,
@@ -89,6 +98,10 @@ struct search_index {
 /* The tables of FTS5, and then NULL. */
 extern const char *const search_text_tables[];
 extern const char *const search_statements[SEARCH_STATEMENTS];
+struct search_video_statements {
+    enum search_statement find, find_details, all, read;
+};
+extern const struct search_video_statements search_video_statements[SEARCH_ORDERS];
 int search_tables_create(sqlite3 *db, struct error *err);
 /* Those that last until the connection is closed. */
 int search_tables_create_temporary(sqlite3 *db, struct error *err);
@@ -100,10 +113,13 @@ int search_tables_add_triggers(sqlite3 *db, struct error *err);
 /* --- items.c --- */
 
 const char *search_text_at(sqlite3_stmt *row, int column);
-/* The caller sets the note's cursor. */
-int search_item_read(struct search_index *index, enum search_list list, int64_t id,
-                     const char *scopes, json_t **ret_item, struct search_note *ret_note,
-                     struct error *err);
+/* `id` is that of `order`. The caller sets the note's cursor. */
+int search_item_read(struct search_index *index, enum search_list list, enum search_order order,
+                     int64_t id, const char *scopes, json_t **ret_item,
+                     struct search_note *ret_note, struct error *err);
+/* The same item of a public channel or broadcast. The latter also has `summary`. */
+int search_mapped_item_read(struct search_index *index, enum search_list list, int64_t id,
+                            json_t **ret_item, struct error *err);
 
 /* --- index.c --- */
 

@@ -65,18 +65,10 @@ static const struct {
     [SEARCH_CLIPS] = {SEARCH_CLIP_READ, found_clip_json},
 };
 
-int search_item_read(struct search_index *index, enum search_list list, int64_t id,
-                     const char *scopes, json_t **ret_item, struct search_note *ret_note,
-                     struct error *err)
+/* Owns `item`, which is NULL if `row` had none or there was no memory. */
+static int finish_read(const struct search_index *index, sqlite3_stmt *row, json_t *item,
+                       json_t **ret_item, struct error *err)
 {
-    sqlite3_stmt *row = index->statements[lists[list].read];
-    (void)sqlite3_bind_int64(row, 1, id);
-    json_t *item = sqlite3_step(row) == SQLITE_ROW ? lists[list].make(row) : NULL;
-    struct search_note note = {.is_protected = id >= SEARCH_PROTECTED};
-    if (item != NULL && list == SEARCH_CHANNELS) {
-        note.is_stream = number_at(row, 5) != 0;
-        note.has_stream = search_scopes_include(scopes, search_text_at(row, 6));
-    }
     if (sqlite3_reset(row) != SQLITE_OK) {
         json_decref(item);
         return search_db_error(index->db, err);
@@ -85,6 +77,42 @@ int search_item_read(struct search_index *index, enum search_list list, int64_t 
         return error_set(err, WEIR_ENOMEM, "search: out of memory");
     }
     *ret_item = item;
-    *ret_note = note;
     return 0;
+}
+
+static json_t *begin_read(sqlite3_stmt *row, enum search_list list, int64_t id)
+{
+    (void)sqlite3_bind_int64(row, 1, id);
+    return sqlite3_step(row) == SQLITE_ROW ? lists[list].make(row) : NULL;
+}
+
+int search_item_read(struct search_index *index, enum search_list list, enum search_order order,
+                     int64_t id, const char *scopes, json_t **ret_item,
+                     struct search_note *ret_note, struct error *err)
+{
+    const enum search_statement which =
+        list == SEARCH_BROADCASTS ? search_video_statements[order].read : lists[list].read;
+    sqlite3_stmt *row = index->statements[which];
+    json_t *item = begin_read(row, list, id);
+    struct search_note note = {.is_protected = id >= SEARCH_PROTECTED};
+    if (item != NULL && list == SEARCH_CHANNELS) {
+        note.is_stream = number_at(row, 5) != 0;
+        note.has_stream = search_scopes_include(scopes, search_text_at(row, 6));
+    }
+    const int rc = finish_read(index, row, item, ret_item, err);
+    if (rc == 0) {
+        *ret_note = note;
+    }
+    return rc;
+}
+
+int search_mapped_item_read(struct search_index *index, enum search_list list, int64_t id,
+                            json_t **ret_item, struct error *err)
+{
+    sqlite3_stmt *row = index->statements[lists[list].read];
+    json_t *item = begin_read(row, list, id);
+    if (item != NULL && list == SEARCH_BROADCASTS) {
+        item = json_with_field(item, "summary", json_string(search_text_at(row, 10)));
+    }
+    return finish_read(index, row, item, ret_item, err);
 }

@@ -404,17 +404,27 @@ static bool find_spoken(struct api_request *req, struct page *page)
     if (!page->query.reads_details || (after != NULL && after[0] != '\0')) {
         return true;
     }
-    page->spoken = search_ask_spoken(req, page->query.text, page->limit);
+    page->spoken = search_ask_spoken(req, page->query.text, page->query.order, page->limit);
     if (json_array_size(json_object_get(page->spoken, "spoken")) > 0) {
         page->query.suggests = false;
     }
     return page->spoken != NULL;
 }
 
+static const char *const order_names[SEARCH_ORDERS] = {"started", "date"};
+
+static enum search_order order_of(struct api_request *req)
+{
+    const char *name = api_query_text(req, "order");
+    const bool is_date = name != NULL && strcmp(name, order_names[SEARCH_BY_DATE]) == 0;
+    return is_date ? SEARCH_BY_DATE : SEARCH_BY_START;
+}
+
 static void serve_page(struct api_request *req, struct page *page)
 {
     const uint64_t limit = api_query_number(req, "limit", LIMIT_DEFAULT);
     page->limit = (unsigned)MIN(limit, SEARCH_RESULTS_MAX);
+    page->query.order = order_of(req);
     read_cursor(req, &page->query);
     if (req->answered || search_hand_over(req)) {
         return;
@@ -461,19 +471,20 @@ static void get_newest(struct api_request *req)
 }
 
 #define QUERY_FIELD REQUIRED("q", STRING, .max = SEARCH_QUERY_MAX)
-#define PAGE_FIELDS PAGE_LIMIT_FIELD, AFTER_FIELD, SPREAD_FIELD
+#define ORDER_FIELD OPTIONAL("order", STRING, ONE_IN(order_names))
+#define PAGE_FIELDS PAGE_LIMIT_FIELD, AFTER_FIELD, SPREAD_FIELD, ORDER_FIELD
 
 const struct endpoint api_search[] = {
     API_ROW("GET", "/api/search", API_ANYONE, AT_CHOSEN, UNCACHED, get_search,
             TAKES(QUERY_FIELD, PASSAGES_FIELD, PAGE_FIELDS, SHARED_FIELD), "Found",
             "channels, categories, broadcasts and clips that match; `after` continues one list",
-            .cache_by = "q limit after shared spread"),
+            .cache_by = "q limit after order shared spread"),
     API_ROW("GET", "/api/me/search", API_USER, AT_CHOSEN, UNCACHED, get_search,
             TAKES(QUERY_FIELD, PASSAGES_FIELD, PAGE_FIELDS), "Found",
             "the search, with all that the user may watch", .ignores_private = true),
     API_ROW("GET", "/api/videos", API_ANYONE, AT_CHOSEN, UNCACHED, get_newest,
             TAKES(PAGE_FIELDS, SHARED_FIELD), "NewVideos", "the site's newest public videos",
-            .cache_by = "limit after shared spread"),
+            .cache_by = "limit after order shared spread"),
     API_ROW("GET", "/api/me/videos", API_USER, AT_CHOSEN, UNCACHED, get_newest, TAKES(PAGE_FIELDS),
             "NewVideos", "the newest videos that the user may watch", .ignores_private = true),
     {0},

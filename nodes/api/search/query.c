@@ -75,7 +75,7 @@ static int put_meant(struct search_finder *f, const struct search_hit *channel,
     if (hit == NULL) {
         return 0;
     }
-    int rc = search_item_read(f->index, list, hit->id, NULL, &row, &note, f->err);
+    int rc = search_item_read(f->index, list, f->order, hit->id, NULL, &row, &note, f->err);
     if (rc != 0) {
         return rc;
     }
@@ -128,7 +128,8 @@ static int fill_list(struct search_finder *f, struct search_query *query, enum s
     for (unsigned i = 0; rc == 0 && i < hits.n; i++) {
         struct search_note *note = &query->notes[list][i];
         json_t *item = NULL;
-        rc = search_item_read(f->index, list, hits.at[i].id, f->scopes, &item, note, f->err);
+        rc = search_item_read(f->index, list, f->order, hits.at[i].id, f->scopes, &item, note,
+                              f->err);
         if (rc == 0 && json_array_append_new(items, item) != 0) {
             rc = error_set(f->err, WEIR_ENOMEM, "search: out of memory");
         }
@@ -168,6 +169,7 @@ int search_index_query(struct search_index *index, struct search_query *query, j
     json_t *answer = json_object();
     int rc = search_finder_open(&f, index, query->scopes, err);
     f.reads_details = query->reads_details;
+    f.order = query->order;
     if (rc == 0) {
         rc = search_finder_set_terms(&f, query->text);
     }

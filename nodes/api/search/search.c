@@ -109,13 +109,14 @@ bool search_lacks_partition(const struct api *api)
     return !is_ready(api) || search_feed_lacks_partition(api->search->feed);
 }
 
-bool search_ask(struct api_request *req, struct search_query *query, struct search_job *job)
+static bool await_job(struct api_request *req, struct search_job *job)
 {
     if (!api_wait(req)) {
         return false;
     }
-    *job = (struct search_job){
-        .data = req, .payer = http_payer_of(req->ex), .cb = on_answer, .query = query};
+    job->data = req;
+    job->payer = http_payer_of(req->ex);
+    job->cb = on_answer;
     int rc =
         is_ready(req->api) ? search_worker_ask(req->api->search->worker, job) : WEIR_EUNAVAILABLE;
     if (rc == WEIR_EBUSY) {
@@ -127,6 +128,18 @@ bool search_ask(struct api_request *req, struct search_query *query, struct sear
         api_resume(req);
     }
     return api_await(req, "index");
+}
+
+bool search_ask(struct api_request *req, struct search_query *query, struct search_job *job)
+{
+    *job = (struct search_job){.query = query};
+    return await_job(req, job);
+}
+
+json_t *search_ask_map(struct api_request *req, struct search_map *map)
+{
+    struct search_job job = {.map = map};
+    return await_job(req, &job) ? job.answer : NULL;
 }
 
 /* --- The channels of a language --- */

@@ -16,6 +16,8 @@ bool search_lacks_partition(const struct api *api);
 /* Waits for the index, and sets job->answer, which the request owns. False: the request is
  * answered. */
 bool search_ask(struct api_request *req, struct search_query *query, struct search_job *job);
+/* The same for a step of search_index_map. NULL: the request is answered. */
+json_t *search_ask_map(struct api_request *req, struct search_map *map);
 
 #define SEARCH_NAMES_MAX 128
 

@@ -16,9 +16,9 @@
 
 #define TIME_NS 20000000 /* of the processor, for one home's index */
 
-/* A question is {"q": TEXT, "limit": N, "groups": [[PARTITION]]}. A home is called for the first
- * partition of a group, and searches the whole group. It answers with its newest videos, and with
- * how much it has searched: {"spoken": [VIDEO], "coverage": N}. */
+/* A question is {"q": TEXT, "limit": N, "by_date": BOOL, "groups": [[PARTITION]]}. A home is called
+ * for the first partition of a group, and searches the whole group. It answers with its newest
+ * videos, and with how much it has searched: {"spoken": [VIDEO], "coverage": N}. */
 enum coverage { COVERS_NONE, COVERS_SOME, COVERS_ALL };
 static const char *const coverage_names[] = {"none", "some", "all"};
 
@@ -159,6 +159,23 @@ static int compare_hits(const void *left, const void *right)
     return (a->started_ms < b->started_ms) - (a->started_ms > b->started_ms);
 }
 
+/* The hits then sort by their videos' dates. False: the request is answered. */
+static bool date_hits(struct home_search *s)
+{
+    for (size_t i = 0; i < s->hits.n; i++) {
+        struct transcript_hit *hit = &s->hits.at[i];
+        const int64_t date_ms =
+            recording_date_ms(s->req->views, s->query.channels[hit->channel], hit->broadcast);
+        if (date_ms != 0) {
+            hit->started_ms = date_ms;
+        }
+        if (!api_yield(s->req)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* It adds one more than the page takes, so that the caller learns of further ones. */
 static void add_newest(struct home_search *s, size_t limit, json_t *videos)
 {
@@ -197,7 +214,8 @@ static void answer_spoken(struct api_request *req)
         api_prepare(req, 200, JSON_OBJECT(JSON_INT("coverage", COVERS_NONE)));
         return;
     }
-    if (s->query.n_channels > 0 && await_hits(s)) {
+    const bool is_by_date = json_is_true(json_object_get(req->body, "by_date"));
+    if (s->query.n_channels > 0 && await_hits(s) && (!is_by_date || date_hits(s))) {
         add_newest(s, MIN(limit, TRANSCRIPTS_PAGE_MAX), videos);
     }
     free(s->hits.at);
@@ -249,20 +267,21 @@ static int group_partitions(const struct node *node, json_t *groups, json_t *fir
     return 0;
 }
 
-static json_int_t started_ms_of(const json_t *video)
+static json_int_t time_ms_of(const json_t *video, enum search_order order)
 {
-    return json_integer_value(json_object_get(video, "started_ms"));
+    const json_t *date = order == SEARCH_BY_DATE ? json_object_get(video, "date_ms") : NULL;
+    return json_integer_value(date != NULL ? date : json_object_get(video, "started_ms"));
 }
 
 /* Moves the newest of the homes' videos to the page. False: none is left, or no memory. */
-static bool take_newest(const json_t *answers, json_t *page)
+static bool take_newest(const json_t *answers, enum search_order order, json_t *page)
 {
     json_t *best = NULL;
     for (size_t i = 0; i < json_array_size(answers); i++) {
         json_t *videos = json_object_get(json_array_get(answers, i), "spoken");
         const json_t *first = json_array_get(videos, 0);
-        if (first != NULL &&
-            (best == NULL || started_ms_of(first) > started_ms_of(json_array_get(best, 0)))) {
+        if (first != NULL && (best == NULL || time_ms_of(first, order) >
+                                                  time_ms_of(json_array_get(best, 0), order))) {
             best = videos;
         }
     }
@@ -288,7 +307,8 @@ static enum coverage coverage_of(const json_t *answers, const json_t *firsts)
     return lacks_some ? COVERS_SOME : COVERS_ALL;
 }
 
-json_t *search_ask_spoken(struct api_request *req, const char *text, unsigned limit)
+json_t *search_ask_spoken(struct api_request *req, const char *text, enum search_order order,
+                          unsigned limit)
 {
     json_t *groups = api_own_json(req, json_array());
     json_t *firsts = api_own_json(req, json_array());
@@ -299,11 +319,12 @@ json_t *search_ask_spoken(struct api_request *req, const char *text, unsigned li
     if (rc != WEIR_ETOOBIG && api_check(req, rc, "search")) {
         const bool was_incomplete = req->is_incomplete; /* `captions` tells of these homes */
         req->body = api_own_json(req, JSON_OBJECT(JSON_TEXT("q", text), JSON_INT("limit", limit),
+                                                  JSON_FLAG("by_date", order == SEARCH_BY_DATE),
                                                   JSON_SHARE("groups", groups)));
         answers = api_try_partitions(req, &home_search_spoken, firsts);
         req->is_incomplete = was_incomplete;
     }
-    while (json_array_size(page) < limit && take_newest(answers, page)) {}
+    while (json_array_size(page) < limit && take_newest(answers, order, page)) {}
     const enum coverage coverage = coverage_of(answers, firsts);
     json_t *fields =
         api_own_json(req, JSON_OBJECT(JSON_SHARE("spoken", page),

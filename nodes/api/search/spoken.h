@@ -4,6 +4,7 @@
 #define NODES_API_SEARCH_SPOKEN_H
 
 #include "nodes/api/homes.h"
+#include "nodes/api/search/index.h"
 
 #define SPOKEN_HOMES_MAX 4 /* that one search asks */
 
@@ -11,6 +12,7 @@ extern const struct api_home_step home_search_spoken;
 
 /* The fields `spoken` and `captions` of the shape `Found`. They belong to the request. Replaces
  * req->body. NULL: the request is answered. */
-json_t *search_ask_spoken(struct api_request *req, const char *text, unsigned limit);
+json_t *search_ask_spoken(struct api_request *req, const char *text, enum search_order order,
+                          unsigned limit);
 
 #endif

@@ -3,6 +3,7 @@
  *   channel, broadcast, clip   the rows; `digest` tells whether one has changed
  *   category                   how many channels each has; its id is a hash of its normal spelling
  *   *_text                     their words, in FTS5
+ *   dated_text                 those of broadcasts again, because FTS5 reads only in one order
  *   listed, pass               the pass over its partition that last had a video; the newest pass
  *   bookmark                   how far it has the videos of each partition of the directory
  *   word                       nodes/api/search/words.h
@@ -15,9 +16,10 @@
 
 #include "nodes/api/search/index_priv.h"
 
-#define SQL_MAX   2048
-#define NOT_LIVE  "(1 << 61)"
-#define PROTECTED "(1 << 62)"
+#define SQL_MAX        2048
+#define NOT_LIVE       "(1 << 61)"
+#define PROTECTED      "(1 << 62)"
+#define SUMMARY_POINTS "200"
 _Static_assert(SEARCH_PROTECTED == 1ll << 62, "PROTECTED");
 _Static_assert(SEARCH_NOT_LIVE == 1ll << 61, "NOT_LIVE");
 _Static_assert(SEARCH_BROADCAST == 1 && SEARCH_CLIP == 2, "the kinds in `listed`");
@@ -28,7 +30,8 @@ static const char tables[] =
     " part INTEGER, language TEXT, dialect TEXT, category_id INTEGER, display_name TEXT,"
     " title TEXT, category TEXT, title_words TEXT, name_words TEXT, category_words TEXT,"
     " alias_words TEXT, tag_words TEXT, about_words TEXT, scope TEXT, is_stream INTEGER,"
-    " UNIQUE(name, is_stream));"
+    " map_key INTEGER, UNIQUE(name, is_stream));"
+    "CREATE INDEX channel_map ON channel(map_key) WHERE scope = '';"
     "CREATE INDEX channel_owner ON channel(owner);"
     "CREATE INDEX channel_category ON channel(category_id) WHERE category_id IS NOT NULL;"
     "CREATE INDEX channel_language ON channel(language, part, name) WHERE language IS NOT NULL;"
@@ -38,7 +41,9 @@ static const char tables[] =
     " digest INTEGER, title TEXT, category TEXT, started_ms INTEGER, duration_ms INTEGER,"
     " has_thumbnail INTEGER, title_words TEXT, channel_words TEXT, category_words TEXT,"
     " scope TEXT, date_ms INTEGER, thumbnail_query TEXT, about_words TEXT,"
-    " chapter_words TEXT, UNIQUE(channel, broadcast));"
+    " chapter_words TEXT, dated_id INTEGER UNIQUE, map_key INTEGER, summary TEXT,"
+    " UNIQUE(channel, broadcast));"
+    "CREATE INDEX broadcast_map ON broadcast(map_key) WHERE scope = '';"
     "CREATE TABLE clip(id INTEGER PRIMARY KEY, channel TEXT, clip INTEGER, digest INTEGER,"
     " title_words TEXT, channel_words TEXT, json TEXT, scope TEXT, UNIQUE(channel, clip));"
     "CREATE TABLE listed(kind INTEGER, channel TEXT, number INTEGER, part INTEGER, pass INTEGER,"
@@ -69,7 +74,7 @@ static const char temporary_tables[] =
     " WHERE (part, pass) <> (excluded.part, excluded.pass)"
 
 const char *const search_text_tables[] = {"channel_text", "category_text", "broadcast_text",
-                                          "clip_text", NULL};
+                                          "dated_text",   "clip_text",     NULL};
 
 #define CHANNEL_COLUMNS                                                                            \
     "title_words, name_words, category_words, alias_words, tag_words, about_words, scope"
@@ -82,8 +87,8 @@ const char *const search_text_tables[] = {"channel_text", "category_text", "broa
 #define CHANNEL_VALUES(row)                                                                        \
     row ".id, " row ".title_words, " row ".name_words, " row ".category_words, " row               \
         ".alias_words, " row ".tag_words, " row ".about_words, " row ".scope"
-#define BROADCAST_VALUES(row)                                                                      \
-    row ".id, " row ".title_words, " row ".channel_words, " row ".category_words, " row            \
+#define BROADCAST_VALUES(row, id)                                                                  \
+    row "." id ", " row ".title_words, " row ".channel_words, " row ".category_words, " row        \
         ".about_words, " row ".chapter_words, " row ".scope"
 #define CLIP_VALUES(row) row ".id, " row ".title_words, " row ".channel_words, " row ".scope"
 /* Those with live channels are found first. */
@@ -123,12 +128,16 @@ const char *const search_text_tables[] = {"channel_text", "category_text", "broa
 #define CATEGORY_DISAPPEARS                                                                        \
     "INSERT INTO category_text(category_text, rowid, words)"                                       \
     " VALUES('delete', " CATEGORY_VALUES("old") ");"
+#define BROADCAST_ENTERS(text, id)                                                                 \
+    "INSERT INTO " text "(rowid, " BROADCAST_COLUMNS ")"                                           \
+    " VALUES(" BROADCAST_VALUES("new", id) ");"
+#define BROADCAST_LEAVES(text, id)                                                                 \
+    "INSERT INTO " text "(" text ", rowid, " BROADCAST_COLUMNS ")"                                 \
+    " VALUES('delete', " BROADCAST_VALUES("old", id) ");"
 #define BROADCAST_APPEARS                                                                          \
-    "INSERT INTO broadcast_text(rowid, " BROADCAST_COLUMNS ")"                                     \
-    " VALUES(" BROADCAST_VALUES("new") ");"
+    BROADCAST_ENTERS("broadcast_text", "id") BROADCAST_ENTERS("dated_text", "dated_id")
 #define BROADCAST_DISAPPEARS                                                                       \
-    "INSERT INTO broadcast_text(broadcast_text, rowid, " BROADCAST_COLUMNS ")"                     \
-    " VALUES('delete', " BROADCAST_VALUES("old") ");"
+    BROADCAST_LEAVES("broadcast_text", "id") BROADCAST_LEAVES("dated_text", "dated_id")
 #define CLIP_APPEARS                                                                               \
     "INSERT INTO clip_text(rowid, " CLIP_COLUMNS ") VALUES(" CLIP_VALUES("new") ");"
 #define CLIP_DISAPPEARS                                                                            \
@@ -144,6 +153,8 @@ static const char *const texts[] = {
     " content_rowid = 'id', " OPTIONS ");"
     "CREATE VIRTUAL TABLE broadcast_text USING fts5(" BROADCAST_COLUMNS ", content = 'broadcast',"
     " content_rowid = 'id', " OPTIONS ");"
+    "CREATE VIRTUAL TABLE dated_text USING fts5(" BROADCAST_COLUMNS ", content = 'broadcast',"
+    " content_rowid = 'dated_id', " OPTIONS ");"
     "CREATE VIRTUAL TABLE clip_text USING fts5(" CLIP_COLUMNS ", content = 'clip',"
     " content_rowid = 'id', " OPTIONS ");"
     "CREATE VIRTUAL TABLE category_text USING fts5(words, content = '', " OPTIONS ")",
@@ -151,6 +162,9 @@ static const char *const texts[] = {
     INDEX_ROWS("channel", CHANNEL_COLUMNS, "id < " PROTECTED),
     INDEX_ROWS("broadcast", BROADCAST_COLUMNS, "id < " PROTECTED),
     INDEX_ROWS("clip", CLIP_COLUMNS, "true"),
+
+    "INSERT INTO dated_text(rowid, " BROADCAST_COLUMNS ")"
+    " SELECT dated_id, " BROADCAST_COLUMNS " FROM broadcast ORDER BY dated_id",
 
     "INSERT INTO category SELECT category_id, category_words, count(*), sum(id < " NOT_LIVE ")"
     " FROM channel WHERE category_id IS NOT NULL GROUP BY category_id;"
@@ -190,12 +204,21 @@ static const struct {
 #define MATCHING(table)                                                                            \
     " WHERE " table " MATCH ?1 AND " table ".rowid > ?2 AND " table ".rowid <= ?3"                 \
     " ORDER BY " table ".rowid"
-#define BROADCAST_WORDS                                                                            \
-    "broadcast.id, broadcast.id, broadcast.title_words, broadcast.channel_words, "                 \
-    "broadcast.category_words"
-#define MATCHING_BROADCASTS                                                                        \
-    " FROM broadcast_text JOIN broadcast ON broadcast.id = broadcast_text.rowid" MATCHING(         \
-        "broadcast_text")
+/* These take the column of ids that gives the order. */
+#define FIND_BROADCASTS(text, id, further_words)                                                   \
+    "SELECT b." id ", b." id ", b.title_words, b.channel_words, b.category_words" further_words    \
+    " FROM " text " JOIN broadcast b ON b." id " = " text ".rowid" MATCHING(text)
+#define DETAIL_WORDS ", b.chapter_words, b.about_words"
+#define ALL_BROADCASTS(id)                                                                         \
+    "SELECT " id ", " id " FROM broadcast WHERE " id " > ?2 AND " id " <= ?3 ORDER BY " id
+#define READ_BROADCAST(id)                                                                         \
+    "SELECT b.channel, coalesce(c.display_name, b.channel), b.broadcast, b.title,"                 \
+    " b.category, b.started_ms, b.duration_ms, b.has_thumbnail, b.date_ms, b.thumbnail_query,"     \
+    " b.summary FROM broadcast b LEFT JOIN channel c ON c.name = b.channel AND c.is_stream = 0"    \
+    " WHERE b." id " = ?1"
+#define MAPPED(table)                                                                              \
+    "SELECT map_key, id FROM " table " INDEXED BY " table "_map WHERE scope = ''"                  \
+    " AND (map_key, id) > (?1, ?2) AND map_key < ?3 ORDER BY map_key, id LIMIT ?4"
 #define NAMES_IN(column)                                                                           \
     "SELECT name FROM channel WHERE " column " = ?1 AND (part, name) > (?2, ?3)"                   \
     " ORDER BY part, name LIMIT ?4"
@@ -208,17 +231,19 @@ const char *const search_statements[SEARCH_STATEMENTS] = {
         "SELECT id FROM channel WHERE name = ?1 AND is_stream = ?2 AND digest = ?3",
     /* alias_words: the shown name, the name without its underscores, and the owner's. */
     [SEARCH_CHANNEL_ADD] =
-        "INSERT OR IGNORE INTO channel VALUES(?16, ?1, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11,"
+        "INSERT OR IGNORE INTO channel VALUES(?17, ?1, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11,"
         " words(?10), words(?1), words(?11),"
         " ltrim(words(?12) || ' ') || replace(?1, '_', '') || ' ' || words(?4),"
-        " words(?13), words(?14), ?15, ?2)",
+        " words(?13), words(?14), ?15, ?2, ?16)",
     [SEARCH_CHANNEL_REMOVE] = "DELETE FROM channel WHERE name = ?1 AND is_stream = ?2",
     [SEARCH_OWNER_REMOVE] = "DELETE FROM channel WHERE owner = ?1",
     [SEARCH_BROADCAST_SAME] =
         "SELECT id FROM broadcast WHERE channel = ?1 AND broadcast = ?2 AND digest = ?3",
-    [SEARCH_BROADCAST_ADD] = "INSERT OR IGNORE INTO broadcast VALUES(?14, ?1, ?2, ?3, ?4, ?5, ?6,"
-                             " ?7, ?8, words(?4), words(?1), words(?5), ?9, ?10, ?11,"
-                             " words(?12), words(?13))",
+    /* ?14 is the distance between its two ids, so the next try changes both. */
+    [SEARCH_BROADCAST_ADD] =
+        "INSERT OR IGNORE INTO broadcast VALUES(?16, ?1, ?2, ?3, ?4, ?5, ?6,"
+        " ?7, ?8, words(?4), words(?1), words(?5), ?9, ?10, ?11,"
+        " words(?12), words(?13), ?16 + ?14, ?15, substr(?12, 1, " SUMMARY_POINTS "))",
     [SEARCH_BROADCAST_REMOVE] = "DELETE FROM broadcast WHERE channel = ?1 AND broadcast = ?2",
     [SEARCH_CLIP_SAME] = "SELECT id FROM clip WHERE channel = ?1 AND clip = ?2 AND digest = ?3",
     [SEARCH_CLIP_ADD] =
@@ -261,15 +286,16 @@ const char *const search_statements[SEARCH_STATEMENTS] = {
     [SEARCH_CATEGORY_READ] = "SELECT channel.category, category.n_live"
                              " FROM channel JOIN category ON category.id = channel.category_id"
                              " WHERE channel.id = ?1",
-    [SEARCH_BROADCASTS_FIND] = "SELECT " BROADCAST_WORDS MATCHING_BROADCASTS,
-    [SEARCH_DETAILS_FIND] = "SELECT " BROADCAST_WORDS
-                            ", broadcast.chapter_words, broadcast.about_words" MATCHING_BROADCASTS,
-    [SEARCH_BROADCASTS_ALL] = "SELECT id, id FROM broadcast WHERE id > ?2 AND id <= ?3 ORDER BY id",
-    [SEARCH_BROADCAST_READ] =
-        "SELECT b.channel, coalesce(c.display_name, b.channel), b.broadcast, b.title,"
-        " b.category, b.started_ms, b.duration_ms, b.has_thumbnail, b.date_ms, b.thumbnail_query"
-        " FROM broadcast b LEFT JOIN channel c ON c.name = b.channel AND c.is_stream = 0"
-        " WHERE b.id = ?1",
+    [SEARCH_BROADCASTS_FIND] = FIND_BROADCASTS("broadcast_text", "id", ""),
+    [SEARCH_DETAILS_FIND] = FIND_BROADCASTS("broadcast_text", "id", DETAIL_WORDS),
+    [SEARCH_BROADCASTS_ALL] = ALL_BROADCASTS("id"),
+    [SEARCH_BROADCAST_READ] = READ_BROADCAST("id"),
+    [SEARCH_DATED_FIND] = FIND_BROADCASTS("dated_text", "dated_id", ""),
+    [SEARCH_DATED_DETAILS_FIND] = FIND_BROADCASTS("dated_text", "dated_id", DETAIL_WORDS),
+    [SEARCH_DATED_ALL] = ALL_BROADCASTS("dated_id"),
+    [SEARCH_DATED_READ] = READ_BROADCAST("dated_id"),
+    [SEARCH_CHANNELS_MAPPED] = MAPPED("channel"),
+    [SEARCH_BROADCASTS_MAPPED] = MAPPED("broadcast"),
     [SEARCH_CLIPS_FIND] =
         "SELECT clip.id, clip.id, clip.title_words, clip.channel_words"
         " FROM clip_text JOIN clip ON clip.id = clip_text.rowid" MATCHING("clip_text"),
@@ -288,6 +314,13 @@ const char *const search_statements[SEARCH_STATEMENTS] = {
     [SEARCH_LIVE_END] = "UPDATE OR IGNORE channel SET id = id + " NOT_LIVE " + ?1, digest = 0"
                         " WHERE id < " NOT_LIVE " AND " IS_UNSEEN,
     [SEARCH_LIVE_UNSEEN] = "SELECT 1 FROM channel WHERE id < " NOT_LIVE " AND " IS_UNSEEN,
+};
+
+const struct search_video_statements search_video_statements[SEARCH_ORDERS] = {
+    [SEARCH_BY_START] = {SEARCH_BROADCASTS_FIND, SEARCH_DETAILS_FIND, SEARCH_BROADCASTS_ALL,
+                         SEARCH_BROADCAST_READ},
+    [SEARCH_BY_DATE] = {SEARCH_DATED_FIND, SEARCH_DATED_DETAILS_FIND, SEARCH_DATED_ALL,
+                        SEARCH_DATED_READ},
 };
 
 int search_tables_create(sqlite3 *db, struct error *err)

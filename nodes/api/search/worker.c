@@ -209,6 +209,8 @@ static void answer(void *worker, struct list *link)
     uint64_t begin_ns = env_now_ns(w->env);
     if (!atomic_load(&w->complete)) {
         job->status = WEIR_EUNAVAILABLE;
+    } else if (job->map != NULL) {
+        job->status = search_index_map(w->index, job->map, &job->answer, &job->err);
     } else if (job->query == NULL) {
         job->status = search_index_names(w->index, &job->page, job->limit, &job->answer, &job->err);
     } else {

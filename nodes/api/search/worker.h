@@ -55,7 +55,8 @@ struct search_job {
     void *data;
     struct http_payer payer; /* the caller's too */
     void (*cb)(struct search_job *job);
-    struct search_query *query; /* NULL: the next two count instead */
+    struct search_query *query;
+    struct search_map *map; /* with neither of these two, the next two count */
     struct search_language_page page;
     unsigned limit;
     int status;       /* out: 0, or a negative code */

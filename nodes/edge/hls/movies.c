@@ -1,5 +1,5 @@
-/* Posters and MP4 indexes of clips. A worker makes one at its first request; it stays in memory
- * only. A clip that has to be converted has its video behind the index. */
+/* Posters of recordings and clips, and MP4 indexes of clips. A worker makes one at its first
+ * request; it stays in memory only. A converted clip has its video behind the index. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,6 +10,7 @@
 #include "nodes/edge/listings/kept.h"
 #include "nodes/runtime/channel_owner.h"
 #include "nodes/services/video/movie.h"
+#include "views/recording/details.h"
 
 #define WORKERS     2
 #define WAITERS_MAX 1024
@@ -61,10 +62,47 @@ static struct http_body *file_of(const struct movie_result *made)
     return http_body_new(data, len);
 }
 
+/* The segment of the frame that is a recording's thumbnail. WEIR_ENOTFOUND: it has no such one. */
+static int find_poster(struct recording *r, struct recording_span *ret_span)
+{
+    Weir__RecordingDetails *details = NULL;
+    struct lifecycle_thumbnail frame;
+    int rc = recording_details_get(r, &details);
+    if (rc == 0) {
+        const bool is_frame = r->broadcast.ended_ms != 0 && details->image == 0;
+        rc = is_frame ? recording_thumbnail(r, &frame) : WEIR_ENOTFOUND;
+    }
+    if (rc != 0) {
+        return rc;
+    }
+    const int64_t msn = (int64_t)frame.msn;
+    *ret_span = (struct recording_span){.from.msn = msn, .to.msn = msn + 1};
+    return recording_kept(r, *ret_span).msn > 0 ? 0 : WEIR_ENOTFOUND;
+}
+
+static int describe_poster(struct waiter *w, struct movie_options *ret)
+{
+    const struct edge_path *path = &w->path;
+    struct recording r;
+    *ret = (struct movie_options){
+        .channel = path->channel, .broadcast = path->broadcast, .poster = true, .is_large = true};
+    int rc = recording_open_listed(w->all->edge->node->views, path->channel, path->broadcast, &r);
+    if (rc == 0) {
+        rc = find_poster(&r, &ret->span);
+    }
+    recording_close(&r);
+    (void)snprintf(w->name, NAME_BYTES, "poster %s %" PRIx64 " %" PRId64, path->channel,
+                   path->broadcast, ret->span.from.msn);
+    return rc;
+}
+
 /* The name describes the contents, so a cut changes it, and equal clips share it. */
 static int describe(struct waiter *w, struct movie_options *ret)
 {
     struct recording r;
+    if (w->path.target == EDGE_POSTER) {
+        return describe_poster(w, ret);
+    }
     *ret = (struct movie_options){.channel = w->path.channel,
                                   .broadcast = w->path.broadcast,
                                   .poster = w->path.target == EDGE_CLIP_THUMB,
@@ -95,7 +133,9 @@ static void answer(struct waiter *waiter, int status, struct http_body *body)
     const struct waiter w = *waiter;
     on_gone(waiter, NULL);
     http_on_abort(w.ex, NULL, NULL);
-    if (status == WEIR_EVERSION) {
+    if (w.path.target == EDGE_POSTER && status != 0 && status != WEIR_ECLOSED) {
+        edge_media_thumb(w.all->edge, w.ex, &w.path); /* an uploaded image, or the small frame */
+    } else if (status == WEIR_EVERSION) {
         edge_error(w.ex, 409, "%s\n", movie_refusal(status));
     } else if (status != 0) {
         edge_fail(w.ex, status, "clip");

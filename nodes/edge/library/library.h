@@ -12,6 +12,8 @@
 #define LIBRARY_WAITERS_MAX 4096
 #define LIBRARY_READERS_MAX 128 /* of those, for passages; each keeps all its hits */
 
+#define VIDEO_ORDER_FIELD OPTIONAL("order", STRING, ONE_OF("started", "date"))
+
 struct library;
 /* WEIR_ENOMEM. */
 int library_new(const struct node *node, struct library **ret_library);

@@ -9,6 +9,7 @@
 #include "nodes/site/audience/origins.h"
 #include "views/accounts/draft.h"
 #include "views/recording/details.h"
+#include "views/upload/sources.h"
 
 struct guests {
     size_t n;
@@ -132,6 +133,7 @@ static int read_open(struct views *views, const struct recording *r, enum video_
         .views = (int64_t)(info.views + n_views),
         .is_upload = lifecycle_is_upload(b),
         .is_rerun = lifecycle_is_rerun(b),
+        .is_imported = lifecycle_is_upload(b) && upload_source_is_known(views, r->channel, r->id),
         .lacks_description = depth == FOR_LISTS && details->description[0] != '\0',
     };
     rc = read_rights(views, r->channel, &facts, &guests);

@@ -12,7 +12,7 @@ enum video_depth { FOR_LISTS, FOR_SEARCH };
 struct library_video {
     uint64_t id;
     int64_t start_offset, started_ms, ended_ms, date_ms, duration_ms, views;
-    bool is_upload, is_rerun, is_draft;
+    bool is_upload, is_rerun, is_draft, is_imported;
     bool lacks_description; /* it has one, but was read FOR_LISTS */
     enum audience_level level;
     /* Videos with the same number admit the same users, apart from their guests. */

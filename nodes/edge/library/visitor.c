@@ -21,6 +21,14 @@ bool visitor_open(const struct endpoint_call *call, struct visitor *ret)
     return ret->index != NULL;
 }
 
+bool visitor_open_as_anybody(const struct endpoint_call *call, struct visitor *ret)
+{
+    const struct edge *e = call->role;
+    *ret = (struct visitor){.reader = {.node = e->node, .channel = call->name},
+                            .index = library_index(e->library, call)};
+    return ret->index != NULL;
+}
+
 static int tier_of(const struct visitor *v, uint64_t id)
 {
     return watch_video_tier(v->index->views, v->index->channel, id, true);

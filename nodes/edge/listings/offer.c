@@ -4,6 +4,8 @@
 #include <sys/param.h>
 
 #include "net/json/grow.h"
+#include "nodes/edge/library/library.h"
+#include "nodes/edge/library/ranking.h"
 #include "nodes/edge/listings/json.h"
 #include "nodes/services/admission/guard.h"
 #include "nodes/services/video/broadcast_json.h"
@@ -24,6 +26,7 @@ struct seller {
     const char *channel;
     int channel_tier;
     bool has_previews;
+    const struct video_index *by_date; /* NULL: its videos are listed by their start */
 };
 
 /* False: the request was answered. */
@@ -101,6 +104,27 @@ static int add_video(void *data, const struct lifecycle_broadcast *b)
     return ++n->n_read == READ_MAX || json_array_size(n->list) == VIDEOS_MAX;
 }
 
+static void add_videos_by_date(struct newest *newest)
+{
+    const struct seller *s = newest->seller;
+    struct ranking ranking;
+    struct lifecycle_broadcast b;
+    (void)ranking_init(&ranking, READ_MAX, NULL);
+    LIST_FOREACH(it, &s->by_date->all)
+    {
+        const struct library_video *v = list_entry(it, struct video_entry, in_all)->video;
+        if (!v->is_draft) {
+            ranking_add(&ranking, (struct ranked){-v->date_ms, "", -v->start_offset, v});
+        }
+    }
+    for (size_t i = 0; i < ranking.n; i++) {
+        if (lifecycle_broadcast(s->views, s->channel, ranking.page[i].video->id, &b) == 0 &&
+            add_video(newest, &b) != 0) {
+            return;
+        }
+    }
+}
+
 /* --- What the buyer came for --- */
 
 static json_t *needed_json(const struct seller *s, uint64_t broadcast)
@@ -117,7 +141,11 @@ static json_t *about_live(const struct seller *s)
     const struct lifecycle_channel *live = lifecycle_live(s->views, s->channel);
     json_t *preview = live != NULL ? preview_json(s, &live->broadcast, false) : json_null();
     struct newest newest = {.seller = s, .list = json_array()};
-    (void)lifecycle_broadcasts(s->views, s->channel, add_video, &newest);
+    if (s->by_date != NULL) {
+        add_videos_by_date(&newest);
+    } else {
+        (void)lifecycle_broadcasts(s->views, s->channel, add_video, &newest);
+    }
     return json_with_field(with_preview(json_object(), preview), "videos", newest.list);
 }
 
@@ -196,11 +224,23 @@ static json_t *tiers_json(const struct seller *s)
 
 /* --- Endpoints --- */
 
+/* False: the request was answered, or its handler runs again later. */
+static bool read_order(const struct endpoint_call *call, struct seller *s)
+{
+    const struct edge *e = call->role;
+    const char *order = http_query(call->ex, "order");
+    if (!s->has_previews || order == NULL || strcmp(order, "date") != 0) {
+        return true;
+    }
+    s->by_date = library_index(e->library, call);
+    return s->by_date != NULL;
+}
+
 static void get_offer(const struct endpoint_call *call)
 {
     struct seller s;
     struct prices prices = {0};
-    if (!edge_check_query(call) || !find_seller(call, &s)) {
+    if (!edge_check_query(call) || !find_seller(call, &s) || !read_order(call, &s)) {
         return;
     }
     if (s.node->config->payments_provider[0] != '\0') {
@@ -239,9 +279,10 @@ static void get_thumbnail(const struct endpoint_call *call)
 
 const struct endpoint edge_offer_endpoints[] = {
     PUBLIC_GET("/api/channels/NAME/offer", AT_HOME, CACHED_PAGE, get_offer,
-               TAKES(OPTIONAL("broadcast", STRING), OPTIONAL("clip", STRING)), "ChannelOffer",
+               TAKES(OPTIONAL("broadcast", STRING), OPTIONAL("clip", STRING), VIDEO_ORDER_FIELD),
+               "ChannelOffer",
                "tiers and prices, and the tier that admits to a clip, a broadcast or `live`",
-               .cache_by = "broadcast clip", .guard = GUARD_BUYERS, .takes_video_link = true),
+               .cache_by = "broadcast clip order", .guard = GUARD_BUYERS, .takes_video_link = true),
     PUBLIC_GET("/api/channels/NAME/offer/ID/thumb.jpg", AT_HOME, CACHED_PAGE, get_thumbnail, NULL,
                "image/jpeg", "the thumbnail that the paywall shows for a broadcast",
                .guard = GUARD_BUYERS),

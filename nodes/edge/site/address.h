@@ -13,9 +13,7 @@
  *   /embed/<channel>/<tab>               frames of the tabs chat and videos
  *   /dock/<channel>                      the chat alone
  *   /category/<text>                     the live channels of a category
- *   /-/...                               everything else: log-in, search, settings
- *
- * The site's URL comes from the configuration, else from the request. */
+ *   /-/...                               everything else: log-in, search, settings */
 #ifndef NODES_EDGE_SITE_ADDRESS_H
 #define NODES_EDGE_SITE_ADDRESS_H
 
@@ -52,12 +50,8 @@ void edge_address_path(const struct edge_address *address, bool embed,
 /* True for the chat alone, in a dock or a frame. Pure. */
 bool edge_address_is_chat(const struct edge_address *address);
 
-/* Scheme, host and port of the site for this client, without a slash: cluster.node's `public`, else
- * where the request was sent to. */
-void edge_site_url(const struct node *node, const struct http_exchange *ex,
-                   char ret_url[CONFIG_URL_MAX]);
 /* The path of a URL of this site, under the name of any of its nodes; NULL: it is of another site.
- * Borrowed from `url`. `site` as above. */
+ * Borrowed from `url`. `site` is from request_site_url. */
 const char *edge_site_path(const struct node *node, const char *site, const char *url);
 
 #endif

@@ -1,26 +1,32 @@
-/* /NAME/feed.atom: the broadcasts of a channel (RFC 4287, with pictures as in Media RSS). */
+/* /NAME/feed.atom: the broadcasts of a channel (RFC 4287, with pictures as in Media RSS).
+ *
+ * Feed readers sort by the time of an entry's update. So where a video's own date gives it its
+ * place, that is also the time of its update. */
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/text/strbuf.h"
+#include "nodes/edge/library/ranking.h"
+#include "nodes/edge/library/visitor.h"
 #include "nodes/edge/listings/kept.h"
 #include "nodes/edge/site/page.h"
-#include "nodes/edge/site/text.h"
+#include "nodes/services/forwarding/site_url.h"
 #include "nodes/services/video/thumbnail.h"
 #include "nodes/site/audience/right.h"
+#include "nodes/site/markup.h"
 
 #define ENTRIES_MAX 50
-#define READ_MAX    500
 #define XML_BEGIN                                                                                  \
     "<?xml version=\"1.0\" encoding=\"utf-8\"?>\n"                                                 \
     "<feed xmlns=\"http://www.w3.org/2005/Atom\" xmlns:media=\"http://search.yahoo.com/mrss/\">\n"
 
 struct feed {
     const struct edge_subject *subject;
+    bool is_by_date; /* else only imported videos are */
     struct bytes entries;
-    unsigned n, n_read;
+    unsigned n;
     int64_t updated_ms;
 };
 
@@ -44,14 +50,14 @@ static void put_id(struct bytes *out, const char *kind, const char *name, uint64
 static void put_time(struct bytes *out, const char *name, int64_t ms)
 {
     bytes_printf(out, "<%s>", name);
-    edge_text_put_time(out, ms);
+    markup_put_time(out, ms);
     bytes_printf(out, "</%s>\n", name);
 }
 
 static void put_title(struct bytes *out, const char *title, const char *other)
 {
     bytes_printf(out, "<title>");
-    edge_text_put(out, title[0] != '\0' ? title : other);
+    markup_put(out, title[0] != '\0' ? title : other);
     bytes_printf(out, "</title>\n");
 }
 
@@ -59,7 +65,7 @@ static void put_link(const struct edge_subject *s, struct bytes *out, const char
                      const char *path)
 {
     bytes_printf(out, "<link %s href=\"", attributes);
-    edge_text_put(out, s->site);
+    markup_put(out, s->site);
     bytes_printf(out, "%s\"/>\n", path);
 }
 
@@ -69,7 +75,7 @@ static void put_thumbnail(const struct edge_subject *s, struct bytes *out,
     struct thumbnail t;
     if (thumbnail_find(s->edge->node->views, s->channel.name, b->id, &t) == 0) {
         bytes_printf(out, "<media:thumbnail url=\"");
-        edge_text_put(out, s->site);
+        markup_put(out, s->site);
         bytes_printf(out, "%s\" width=\"%" PRIu32 "\" height=\"%" PRIu32 "\"/>\n", t.path, t.width,
                      t.height);
     }
@@ -85,22 +91,16 @@ static void put_summary(const struct edge_subject *s, struct bytes *out, uint64_
     bytes_close(&text);
 }
 
-static int put_entry(void *data, const struct lifecycle_broadcast *b)
+/* `own_ms`: the date that has given it its place; 0: none. */
+static void put_entry(struct feed *f, const struct lifecycle_broadcast *b, int64_t own_ms)
 {
-    struct feed *f = data;
     const struct edge_subject *s = f->subject;
     struct bytes *out = &f->entries;
     struct lifecycle_info info;
     char path[EDGE_ADDRESS_PATH_MAX];
     bool live = b->ended_ms == 0;
-    if (++f->n_read > READ_MAX) {
-        return 1;
-    }
-    if (live ? lifecycle_is_rerun(b) : !lifecycle_is_recording(b)) {
-        return 0;
-    }
     if (!watch_broadcast_is_open(s->edge->node->views, s->channel.name, b->id)) {
-        return 0;
+        return;
     }
     struct edge_address at = *s->address;
     at.has_broadcast = true;
@@ -113,17 +113,51 @@ static int put_entry(void *data, const struct lifecycle_broadcast *b)
     put_id(out, "broadcast", s->channel.name, b->id);
     put_title(out, live && info.title[0] == '\0' ? s->channel.title : info.title, s->author);
     put_time(out, "published", recording_shown_ms(s->edge->node->views, s->channel.name, b));
-    put_time(out, "updated", updated_ms);
+    put_time(out, "updated", own_ms != 0 ? own_ms : updated_ms);
     put_link(s, out, "rel=\"alternate\" type=\"text/html\"", path);
     put_thumbnail(s, out, b);
     put_summary(s, out, b->id);
     if (info.category[0] != '\0') {
         bytes_printf(out, "<category term=\"");
-        edge_text_put(out, info.category);
+        markup_put(out, info.category);
         bytes_printf(out, "\"/>\n");
     }
     bytes_printf(out, "</entry>\n");
-    return ++f->n == ENTRIES_MAX ? 1 : 0;
+    f->n++;
+}
+
+static int64_t time_ms_of(const struct feed *f, const struct library_video *v)
+{
+    return f->is_by_date || v->is_imported ? v->date_ms : v->started_ms;
+}
+
+static int put_entries(struct feed *f, struct visitor *anybody)
+{
+    const struct video_index *index = anybody->index;
+    const struct lifecycle_channel *live = lifecycle_live(index->views, index->channel);
+    struct ranking ranking;
+    if (live != NULL && !lifecycle_is_rerun(&live->broadcast)) {
+        put_entry(f, &live->broadcast, 0);
+    }
+    (void)ranking_init(&ranking, ENTRIES_MAX - f->n, NULL);
+    LIST_FOREACH(it, &index->all)
+    {
+        const struct library_video *v = list_entry(it, struct video_entry, in_all)->video;
+        if (visitor_access(anybody, v) == VIDEO_OPEN) {
+            ranking_add(&ranking, (struct ranked){-time_ms_of(f, v), "", -v->start_offset, v});
+        }
+    }
+    for (size_t i = 0; i < ranking.n; i++) {
+        const struct library_video *v = ranking.page[i].video;
+        const int64_t time_ms = time_ms_of(f, v);
+        struct lifecycle_broadcast b;
+        const int rc = lifecycle_broadcast(index->views, index->channel, v->id, &b);
+        if (rc != 0) {
+            return rc;
+        }
+        put_entry(f, &b, time_ms != v->started_ms ? time_ms : 0);
+    }
+    return bytes_error(&f->entries);
 }
 
 static void put_branding(const struct edge_subject *s, struct bytes *out)
@@ -131,24 +165,25 @@ static void put_branding(const struct edge_subject *s, struct bytes *out)
     char logo[SITE_IMAGE_PATH_SIZE];
     if (s->is_branded) {
         bytes_printf(out, "<subtitle>");
-        edge_text_put(out, s->site_name);
+        markup_put(out, s->site_name);
         bytes_printf(out, "</subtitle>\n");
     }
     if (site_image_path(s->edge->node, SITE_LOGO, logo)) {
         bytes_printf(out, "<icon>");
-        edge_text_put(out, s->site);
+        markup_put(out, s->site);
         bytes_printf(out, "%s</icon>\n", logo);
     }
 }
 
-static int render(const struct edge_subject *s, struct bytes *out)
+static int render(const struct edge_subject *s, struct visitor *anybody, bool is_by_date,
+                  struct bytes *out)
 {
-    struct feed f = {.subject = s, .updated_ms = s->channel.created_ms};
-    char path[EDGE_ADDRESS_PATH_MAX], own[EDGE_ADDRESS_PATH_MAX + 16];
+    struct feed f = {.subject = s, .is_by_date = is_by_date, .updated_ms = s->channel.created_ms};
+    char path[EDGE_ADDRESS_PATH_MAX], own[EDGE_ADDRESS_PATH_MAX + 32];
     bytes_init(&f.entries, EDGE_PAGE_MAX);
-    int rc = lifecycle_broadcasts(s->edge->node->views, s->channel.name, put_entry, &f);
+    const int rc = put_entries(&f, anybody);
     edge_address_path(s->address, false, path);
-    (void)snprintf(own, sizeof(own), "%s/feed.atom", path);
+    (void)snprintf(own, sizeof(own), "%s/feed.atom%s", path, is_by_date ? "?order=date" : "");
     bytes_printf(out, XML_BEGIN);
     put_id(out, "channel", s->channel.name, (uint64_t)s->channel.created_ms);
     put_title(out, s->channel.title, s->author);
@@ -157,9 +192,8 @@ static int render(const struct edge_subject *s, struct bytes *out)
     put_link(s, out, "rel=\"self\" type=\"application/atom+xml\"", own);
     put_link(s, out, "rel=\"alternate\" type=\"text/html\"", path);
     bytes_printf(out, "<author><name>");
-    edge_text_put(out, s->author);
+    markup_put(out, s->author);
     bytes_printf(out, "</name></author>\n");
-    rc = rc < 0 ? rc : bytes_error(&f.entries);
     bytes_put(out, f.entries.data, f.entries.len);
     bytes_close(&f.entries);
     bytes_printf(out, "</feed>\n");
@@ -183,12 +217,18 @@ void edge_feed(const struct endpoint_call *call)
     struct edge *e = call->role;
     struct edge_address address;
     struct edge_subject subject;
+    struct visitor anybody;
     struct bytes out;
     char site[CONFIG_URL_MAX], name[CONFIG_URL_MAX + 64], state[EDGE_STATE_MAX];
+    if (!edge_check_query(call)) {
+        return;
+    }
+    const char *order = http_query(ex, "order");
+    const bool is_by_date = order != NULL && strcmp(order, "date") == 0;
     address_of(http_path(ex), &address);
-    edge_site_url(e->node, ex, site);
+    request_site_url(e->node, ex, site);
     edge_subject_state(e, &address, state);
-    (void)snprintf(name, sizeof(name), "feed %s %s", address.channel, site);
+    (void)snprintf(name, sizeof(name), "feed %d %s %s", is_by_date, address.channel, site);
     struct http_body *body = edge_kept_find(&e->kept, name, state);
     if (body == NULL) {
         edge_subject_read(e, &address, site, &subject);
@@ -200,8 +240,11 @@ void edge_feed(const struct endpoint_call *call)
             edge_fail(ex, subject.status == 404 ? WEIR_ENOTFOUND : WEIR_EUNAVAILABLE, "channel");
             return;
         }
+        if (!visitor_open_as_anybody(call, &anybody)) {
+            return;
+        }
         bytes_init(&out, 2 * EDGE_PAGE_MAX);
-        int rc = render(&subject, &out);
+        int rc = render(&subject, &anybody, is_by_date, &out);
         body = edge_rendered(ex, rc, "feed", &out);
         if (body == NULL) {
             return;

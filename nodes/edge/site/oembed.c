@@ -5,8 +5,9 @@
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/site/moved.h"
 #include "nodes/edge/site/page.h"
-#include "nodes/edge/site/text.h"
 #include "nodes/services/forwarding/forward.h"
+#include "nodes/services/forwarding/site_url.h"
+#include "nodes/site/markup.h"
 
 #define WIDTH    1280
 #define HEIGHT   720
@@ -62,7 +63,7 @@ static json_t *html_json(const struct edge_subject *s, struct size size)
     edge_address_path(s->address, true, path);
     bytes_init(&html, HTML_MAX);
     bytes_printf(&html, "<iframe src=\"");
-    edge_text_put(&html, s->site);
+    markup_put(&html, s->site);
     bytes_printf(&html, "%s" EDGE_FRAME_QUERY "\" width=\"%u\" height=\"%u\" title=\"", path,
                  size.width, size.height);
     edge_subject_put_title(s, &html);
@@ -110,7 +111,7 @@ static void send_xml(struct http_exchange *ex, json_t *answer)
     {
         bytes_printf(&out, "<%s>", name);
         if (json_is_string(value)) {
-            edge_text_put(&out, json_string_value(value));
+            markup_put(&out, json_string_value(value));
         } else {
             bytes_printf(&out, "%d", (int)json_integer_value(value));
         }
@@ -163,7 +164,7 @@ void edge_api_oembed(const struct endpoint_call *call)
     }
     const struct size box = {(uint32_t)endpoint_number(call, "maxwidth", WIDTH),
                              (uint32_t)endpoint_number(call, "maxheight", HEIGHT)};
-    edge_site_url(e->node, ex, site);
+    request_site_url(e->node, ex, site);
     if (!address_of(e, site, url, &address)) {
         edge_error(ex, 404, "this is no address of a channel or broadcast here\n");
         return;

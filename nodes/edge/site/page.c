@@ -7,6 +7,7 @@
 
 #include "nodes/edge/listings/kept.h"
 #include "nodes/edge/listings/streams.h"
+#include "nodes/services/forwarding/site_url.h"
 #include "nodes/services/forwarding/view_guard.h"
 #include "nodes/services/journal/published.h"
 #include "nodes/site/audience/embedding.h"
@@ -190,7 +191,7 @@ static struct http_body *page_get(struct edge *e, struct http_exchange *ex,
     char site[CONFIG_URL_MAX], name[CONFIG_URL_MAX + 128], state[EDGE_STATE_MAX];
     struct edge_subject subject;
     struct bytes out;
-    edge_site_url(e->node, ex, site);
+    request_site_url(e->node, ex, site);
     char path[EDGE_ADDRESS_PATH_MAX];
     edge_address_path(a, a->embed, path);
     (void)snprintf(name, sizeof(name), "page %d %s %s", (int)a->place, path, site);

@@ -73,8 +73,13 @@ bool edge_subject_put_description(const struct edge_subject *s, uint64_t broadca
 struct edge_picture {
     char path[EDGE_PICTURE_MAX];
     uint32_t width, height;
+    bool is_of_video; /* and not an avatar */
 };
 bool edge_subject_picture(const struct edge_subject *s, struct edge_picture *ret_picture);
+/* The same, but the frame of a recording is large, and its size unknown. */
+bool edge_subject_large_picture(const struct edge_subject *s, struct edge_picture *ret_picture);
+/* True if its channel and its video, if any, are for the site's lists and for search engines. */
+bool edge_subject_is_listed(const struct edge_subject *s);
 /* Changes when the subject may have changed, apart from numbers of viewers. */
 void edge_subject_state(const struct edge *e, const struct edge_address *address,
                         char ret_state[EDGE_STATE_MAX]);

@@ -8,9 +8,10 @@
 #include "nodes/edge/listings/streams.h"
 #include "nodes/edge/site/moved.h"
 #include "nodes/edge/site/page.h"
-#include "nodes/edge/site/text.h"
+#include "nodes/edge/site/video_object.h"
 #include "nodes/services/video/broadcast_json.h"
 #include "nodes/site/audience/right.h"
+#include "nodes/site/markup.h"
 #include "views/recording/details.h"
 
 #define HOME_STREAMS  60 /* with their data */
@@ -25,7 +26,7 @@
 /* A URL of the site. The path has no characters with a meaning in HTML. */
 static void put_url(const struct edge_subject *s, struct bytes *out, const char *path)
 {
-    edge_text_put(out, s->site);
+    markup_put(out, s->site);
     bytes_printf(out, "%s", path);
 }
 
@@ -57,14 +58,14 @@ static void put_date(struct bytes *out, int64_t ms)
 {
     struct bytes text;
     bytes_init(&text, 64);
-    edge_text_put_time(&text, ms);
+    markup_put_time(&text, ms);
     bytes_put(out, text.data, text.len < 10 ? text.len : 10);
     bytes_close(&text);
 }
 
 static void put_own_description(const struct edge_subject *s, const char *own, struct bytes *out)
 {
-    edge_text_put_short(out, own[0] != '\0' ? own : s->channel.description, EDGE_DESCRIPTION_MAX);
+    markup_put_short(out, own[0] != '\0' ? own : s->channel.description, EDGE_DESCRIPTION_MAX);
 }
 
 static void put_channel_description(const struct edge_subject *s, struct bytes *out)
@@ -73,7 +74,7 @@ static void put_channel_description(const struct edge_subject *s, struct bytes *
     if (s->address->has_broadcast && edge_subject_put_description(s, s->broadcast.id, out)) {
         return;
     }
-    edge_text_put(out, s->author);
+    markup_put(out, s->author);
     if (s->address->has_broadcast) {
         bytes_printf(out, "%s", lifecycle_is_upload(&s->broadcast) ? ", " : " streamed this on ");
         put_date(out, recording_shown_ms(s->edge->node->views, s->address->channel, &s->broadcast));
@@ -86,17 +87,16 @@ static void put_channel_description(const struct edge_subject *s, struct bytes *
         bytes_printf(out, " is %s", s->live != NULL ? "live" : "offline");
     }
     bytes_printf(out, "%s", category[0] != '\0' ? ": " : "");
-    edge_text_put(out, category);
+    markup_put(out, category);
     bytes_printf(out, ". ");
-    edge_text_put_short(out, s->channel.description, EDGE_DESCRIPTION_MAX);
+    markup_put_short(out, s->channel.description, EDGE_DESCRIPTION_MAX);
 }
 
 static void put_site_description(const struct edge_subject *s, struct bytes *out)
 {
     struct site_value welcome;
     bool is_set = site_setting_get(s->edge->node, "welcome", &welcome);
-    edge_text_put_short(out, is_set ? welcome.text : "Live streams and chat.",
-                        EDGE_DESCRIPTION_MAX);
+    markup_put_short(out, is_set ? welcome.text : "Live streams and chat.", EDGE_DESCRIPTION_MAX);
 }
 
 static void put_description(const struct edge_subject *s, struct bytes *out)
@@ -110,7 +110,7 @@ static void put_description(const struct edge_subject *s, struct bytes *out)
         put_channel_description(s, out);
     } else if (s->address->place == EDGE_CATEGORY) {
         bytes_printf(out, "Live streams: ");
-        edge_text_put(out, s->address->category);
+        markup_put(out, s->address->category);
     } else if (s->status == 404) {
         bytes_printf(out, "There is no page at this address.");
     } else {
@@ -129,7 +129,7 @@ static void put_preview(const struct edge_subject *s, struct bytes *out)
 {
     struct edge_picture picture;
     char embed[EDGE_ADDRESS_PATH_MAX];
-    bool has_picture = edge_subject_picture(s, &picture) ||
+    bool has_picture = edge_subject_large_picture(s, &picture) ||
                        site_image_path(s->edge->node, SITE_LOGO, picture.path);
     put_meta(out, "og:type");
     bytes_printf(out, "%s\">\n", has_player(s) ? "video.other" : "website");
@@ -148,9 +148,7 @@ static void put_preview(const struct edge_subject *s, struct bytes *out)
                      picture.width, picture.height);
     }
     put_meta(out, "twitter:card");
-    bytes_printf(out, "%s\">\n",
-                 has_picture && (picture.width > 0 || s->address->clip != 0) ? "summary_large_image"
-                                                                             : "summary");
+    bytes_printf(out, "%s\">\n", picture.is_of_video ? "summary_large_image" : "summary");
     if (s->known && s->address->clip != 0) {
         put_meta(out, "og:video");
         put_url(s, out, s->clip_folder);
@@ -185,10 +183,21 @@ static void put_discovery(const struct edge_subject *s, struct bytes *out)
         put_end(out);
     }
     bytes_printf(out, "<link rel=\"alternate\" type=\"application/atom+xml\" title=\"");
-    edge_text_put(out, s->author);
+    markup_put(out, s->author);
     bytes_printf(out, "\" href=\"");
     put_url(s, out, "/");
-    bytes_printf(out, "%s/feed.atom\">\n", s->address->channel);
+    bytes_printf(out, "%s/feed.atom?order=date\">\n", s->address->channel);
+}
+
+/* An unlisted page is only for those who have its link. */
+static void put_for_crawlers(const struct edge_subject *s, struct bytes *out)
+{
+    if (!edge_subject_is_listed(s)) {
+        bytes_printf(out, "<meta name=\"robots\" content=\"noindex\">\n");
+    } else if (s->address->has_broadcast && !s->address->embed) {
+        bytes_printf(out, "<meta name=\"robots\" content=\"max-image-preview:large\">\n");
+        edge_video_object_put(s, out);
+    }
 }
 
 /* --- Data for the first screen --- */
@@ -197,7 +206,7 @@ static void put_state(struct bytes *out, const struct bytes *json)
 {
     if (bytes_error(json) == 0) {
         bytes_printf(out, "<script type=\"application/json\" id=\"weir-state\">");
-        edge_text_put_json(out, (const char *)json->data, json->len);
+        markup_put_json(out, (const char *)json->data, json->len);
         bytes_printf(out, "</script>\n");
     }
 }
@@ -223,13 +232,13 @@ static void put_site_state(const struct edge_subject *s, struct bytes *out)
     struct http_body *body = json_object_size(site) > 0 ? edge_json_body(json_incref(site)) : NULL;
     if (body != NULL) {
         bytes_printf(out, "<script type=\"application/json\" id=\"weir-site\">");
-        edge_text_put_json(out, (const char *)body->data, body->len);
+        markup_put_json(out, (const char *)body->data, body->len);
         bytes_printf(out, "</script>\n");
     }
     const char *color = json_string_value(json_object_get(site, "color"));
     if (color != NULL) { /* link previews and the browser's bar have it */
         bytes_printf(out, "<meta name=\"theme-color\" content=\"");
-        edge_text_put(out, color);
+        markup_put(out, color);
         put_end(out);
     }
     http_body_unref(body);
@@ -290,7 +299,7 @@ void edge_page_put_head(const struct edge_subject *s, struct bytes *out)
     edge_subject_put_title(s, out);
     if (named) {
         bytes_printf(out, " · ");
-        edge_text_put(out, s->site_name);
+        markup_put(out, s->site_name);
     }
     bytes_printf(out, "</title>\n");
     static const char *const descriptions[] = {"description", "og:description"};
@@ -301,7 +310,7 @@ void edge_page_put_head(const struct edge_subject *s, struct bytes *out)
     }
     put_features(s->edge->node->config, out);
     put_meta(out, "og:site_name");
-    edge_text_put(out, s->site_name);
+    markup_put(out, s->site_name);
     put_end(out);
     put_site_state(s, out);
     put_meta(out, "og:title");
@@ -315,6 +324,9 @@ void edge_page_put_head(const struct edge_subject *s, struct bytes *out)
     }
     if (has_player(s)) {
         put_discovery(s, out);
+    }
+    if (s->known) {
+        put_for_crawlers(s, out);
     }
     if (s->known && !s->hides_live) {
         put_channel_state(s, out);
@@ -343,7 +355,7 @@ static int put_past(void *data, const struct lifecycle_broadcast *b)
                      p->n == 0 ? "<h2>Videos</h2>\n<ul>\n" : "", channel, b->id);
         put_date(p->out, recording_shown_ms(p->subject->edge->node->views, channel, b));
         bytes_printf(p->out, " <bdi>");
-        edge_text_put(p->out, info.title);
+        markup_put(p->out, info.title);
         bytes_printf(p->out,
                      "</bdi></a> (<a href=\"/hls/%s/vod/%016" PRIx64 ".m3u8\">playlist</a>)</li>\n",
                      channel, b->id);
@@ -391,7 +403,7 @@ static void put_home_body(const struct edge_subject *s, struct bytes *out)
             bytes_printf(out, "<li><a href=\"/%s\">%s</a>", all[i]->channel, all[i]->channel);
             if (accounts_channel(s->edge->node->views, all[i]->channel, &a) == 0) {
                 bytes_printf(out, " <bdi>");
-                edge_text_put(out, a.title);
+                markup_put(out, a.title);
                 bytes_printf(out, "</bdi>");
             }
             bytes_printf(out, "</li>\n");

@@ -11,6 +11,7 @@
 #include "nodes/edge/site/manifest.h"
 #include "nodes/edge/site/moved.h"
 #include "nodes/edge/site/page.h"
+#include "nodes/edge/site/robots.h"
 #include "nodes/services/directory/directory.h"
 #include "nodes/services/encoders/whip.h"
 #include "nodes/services/forwarding/forward.h"
@@ -347,6 +348,10 @@ void edge_static(void *data, struct http_exchange *ex)
             return;
         }
         edge_manifest_send(e, ex);
+        return;
+    }
+    if (strcmp(name, EDGE_ROBOTS) == 0) {
+        edge_robots_send(e, ex);
         return;
     }
     struct http_body *kept = kept_find(e->files, name);

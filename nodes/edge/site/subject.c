@@ -6,12 +6,12 @@
 #include "base/text/utf8.h"
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/site/page.h"
-#include "nodes/edge/site/text.h"
 #include "nodes/services/video/thumbnail.h"
 #include "nodes/site/audience/paywall.h"
 #include "nodes/site/audience/right.h"
 #include "nodes/site/audience/standing.h"
 #include "nodes/site/channel_look.h"
+#include "nodes/site/markup.h"
 #include "nodes/site/schedule/readers.h"
 #include "views/accounts/private.h"
 #include "views/accounts/standing.h"
@@ -250,13 +250,13 @@ void edge_subject_put_title(const struct edge_subject *s, struct bytes *out)
     const struct edge_address *a = s->address;
     const char *title = edge_subject_title(s);
     if (s->known) {
-        edge_text_put(out, title);
+        markup_put(out, title);
         bytes_printf(out, "%s", title[0] != '\0' ? " - " : "");
-        edge_text_put(out, s->author);
+        markup_put(out, s->author);
     } else if (a->place == EDGE_CATEGORY) {
-        edge_text_put(out, a->category);
+        markup_put(out, a->category);
     } else {
-        edge_text_put(out, s->status == 404 ? "Not found" : s->site_name);
+        markup_put(out, s->status == 404 ? "Not found" : s->site_name);
     }
 }
 
@@ -269,10 +269,19 @@ bool edge_subject_put_description(const struct edge_subject *s, uint64_t broadca
         recording_open(s->edge->node->views, s->address->channel, broadcast, &r) == 0 &&
         recording_details_get(&r, &details) == 0 && details->description[0] != '\0';
     if (has_one) {
-        edge_text_put_short(out, details->description, EDGE_DESCRIPTION_MAX);
+        markup_put_short(out, details->description, EDGE_DESCRIPTION_MAX);
     }
     recording_close(&r);
     return has_one;
+}
+
+bool edge_subject_is_listed(const struct edge_subject *s)
+{
+    struct views *views = s->edge->node->views;
+    const char *channel = s->address->channel;
+    const uint64_t broadcast = s->address->clip != 0 ? s->clip.broadcast : s->broadcast.id;
+    return s->known && watch_site_lists_channel(views, channel) &&
+           (broadcast == 0 || watch_broadcast_is_open(views, channel, broadcast));
 }
 
 /* --- Pictures --- */
@@ -287,6 +296,7 @@ static bool thumbnail(struct views *views, const char *channel, uint64_t broadca
     (void)snprintf(ret->path, sizeof(ret->path), "%s", t.path);
     ret->width = t.width;
     ret->height = t.height;
+    ret->is_of_video = true;
     return true;
 }
 
@@ -336,6 +346,7 @@ bool edge_subject_picture(const struct edge_subject *s, struct edge_picture *ret
     }
     if (s->address->clip != 0) {
         (void)snprintf(ret->path, sizeof(ret->path), "%s/thumb.jpg", s->clip_folder);
+        ret->is_of_video = true;
         return true;
     }
     if (s->address->collection != 0) {
@@ -347,4 +358,17 @@ bool edge_subject_picture(const struct edge_subject *s, struct edge_picture *ret
            (!s->address->has_broadcast &&
             lifecycle_broadcasts(s->edge->node->views, channel, search_in, &search) == 1) ||
            owner_picture(s, ret);
+}
+
+bool edge_subject_large_picture(const struct edge_subject *s, struct edge_picture *ret)
+{
+    struct thumbnail t;
+    if (!s->known || s->broadcast.ended_ms == 0 ||
+        thumbnail_find(s->edge->node->views, s->address->channel, s->broadcast.id, &t) != 0 ||
+        t.is_image) {
+        return edge_subject_picture(s, ret);
+    }
+    *ret = (struct edge_picture){.is_of_video = true};
+    thumbnail_poster_path(&t, ret->path);
+    return true;
 }

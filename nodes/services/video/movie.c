@@ -66,7 +66,8 @@ static void send_message(struct movie *m, const uint8_t *data, size_t len)
     store_le32(head + 1, (uint32_t)len);
     child_send(&m->child, head, sizeof(head));
     child_send(&m->child, data, len);
-    m->child.is_awaited = m->message == MP4_INDEX || m->message == MP4_POSTER;
+    m->child.is_awaited =
+        m->message == MP4_INDEX || m->message == MP4_POSTER || m->message == MP4_LARGE_POSTER;
 }
 
 static void on_next(struct env_timer *timer);
@@ -118,7 +119,10 @@ static int read_segment(void *data, const struct lifecycle_segment *s)
         return rc == 0 ? reading_object(&reader, &init) : rc;
     }
     bool jumps = s->discontinuity || (int64_t)s->msn != m->rest.from.msn;
-    m->message = m->options.poster ? MP4_POSTER : jumps ? MP4_JUMP : MP4_SEGMENT;
+    m->message = jumps ? MP4_JUMP : MP4_SEGMENT;
+    if (m->options.poster) {
+        m->message = m->options.is_large ? MP4_LARGE_POSTER : MP4_POSTER;
+    }
     m->rest.from.msn = (int64_t)s->msn + 1;
     m->rest.from.position_us = s->us_before + (int64_t)s->duration_us;
     return reading_segment(&reader, s, NULL);

@@ -18,6 +18,7 @@ struct movie_options {
     struct recording_span span; /* cuts in it are left out */
     uint32_t rendition;         /* its segments have the numbers of the source's */
     bool poster;                /* its first picture instead of the index */
+    bool is_large;              /* that picture */
     /* Open GOPs and changes of format are converted (media/worker/convert.h). */
     bool converts;
     size_t piece_bytes; /* not 0: the result comes in pieces of this size */

@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "base/text/strbuf.h"
 #include "media/image/artwork.h"
@@ -61,6 +62,13 @@ static int find_in(struct views *views, struct recording *r, struct thumbnail *r
     (void)thumbnail_path(r, details, ret->path);
     rc = details->image != 0 ? find_image(views, r, ret) : WEIR_ENOTFOUND;
     return rc == WEIR_ENOTFOUND ? find_frame(r, ret) : rc;
+}
+
+void thumbnail_poster_path(const struct thumbnail *t, char ret_path[THUMBNAIL_PATH_SIZE])
+{
+    struct strbuf path = strbuf_over(ret_path, THUMBNAIL_PATH_SIZE);
+    const int folder_len = (int)(strrchr(t->path, '/') - t->path);
+    strbuf_printf(&path, "%.*s/poster.jpg%s", folder_len, t->path, t->path + strcspn(t->path, "?"));
 }
 
 int thumbnail_find(struct views *views, const char *channel, uint64_t broadcast,

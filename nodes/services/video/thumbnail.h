@@ -23,6 +23,8 @@ struct thumbnail {
     struct picture_ref image;
     struct lifecycle_object frame;
 };
+/* The path of the same frame in a large size. */
+void thumbnail_poster_path(const struct thumbnail *thumbnail, char ret_path[THUMBNAIL_PATH_SIZE]);
 /* WEIR_ENOTFOUND, also in the trash; errors of the views. */
 int thumbnail_find(struct views *views, const char *channel, uint64_t broadcast,
                    struct thumbnail *ret_thumbnail);

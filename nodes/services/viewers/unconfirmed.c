@@ -40,7 +40,7 @@ static bool is_recorded(enum edge_target target)
         [EDGE_VOD_MASTER] = true, [EDGE_VOD_PLAYLIST] = true, [EDGE_VOD_THUMB] = true,
         [EDGE_INIT] = true,       [EDGE_SEGMENT] = true,      [EDGE_PREVIEW] = true,
         [EDGE_EXPORT] = true,     [EDGE_CLIP_MASTER] = true,  [EDGE_CLIP_PLAYLIST] = true,
-        [EDGE_CLIP_THUMB] = true, [EDGE_CLIP_VIDEO] = true,
+        [EDGE_CLIP_THUMB] = true, [EDGE_CLIP_VIDEO] = true,   [EDGE_POSTER] = true,
     };
     return recorded[target];
 }

@@ -12,6 +12,7 @@ import { allNodes } from '../lib/homes.mjs';
 import { counted } from '../lib/metrics.mjs';
 import { Mailbox, Person, signUpReady } from '../lib/people.mjs';
 import { publish, publishAnywhere } from '../lib/stream.mjs';
+import { CONVERSION_MS, H264, makeFile, PICTURE, PIECE } from '../uploads/upload.mjs';
 import { PushService } from './push_service.mjs';
 
 const password = 'correct horse';
@@ -222,6 +223,28 @@ test('members get one notification of a protected stream, also without following
     await until('its end', async () => !(await isLive(members[0], 'school')));
   }
   for (const person of outsiders) assert.deepEqual(received(person), [0, 0], person.name);
+});
+
+test('an imported video causes no notification when it is published', async (t) => {
+  const archive = await streamerOf('archive', 'Live again');
+  const reader = await followerOf(archive, 'historian');
+  const film = await makeFile(folder, 'old.mp4', `${PICTURE} -t 1 ${H264}`);
+  const channel = '/api/channels/archive';
+  const details = { length: film.length, source: 'youtube:old', date: '2011-05-05' };
+  const { upload } = await archive.must('POST', `${channel}/imports`, details);
+  const path = `${channel}/uploads/${upload}`;
+  const headers = { ...PIECE, 'upload-offset': 0, 'x-weir-secret': cluster.secret };
+  assert.ok((await cluster.nodes[0].fetch(path, { method: 'PATCH', headers, body: film })).ok);
+  const isDone = async () => (await archive.must('GET', path)).state === 'done';
+  await until('the conversion', isDone, CONVERSION_MS);
+  const audience = { broadcasts: [upload], audience: 'public' };
+  await archive.must('PUT', `${channel}/bulk/audience`, audience);
+  // A notification of the video would arrive before that of this stream.
+  const stream = publish(archive.urls[0], undefined, 'testsrc2=size=160x90:rate=15');
+  t.after(() => stream.stop());
+  await until('the end of the walk', () => logged('notified', 'archive').length > 0);
+  assert.deepEqual([reader.browsers[0].messages.length, reader.mails().length], [1, 1]);
+  assert.match(reader.mails()[0].text, /Live again/);
 });
 
 test('followers get one notification for each broadcast, on every device and by mail', async () => {

@@ -79,7 +79,11 @@ async function findSequels(): Promise<Video[]> {
 }
 
 export function newVideos(isUser: boolean, after = ''): Promise<api.NewVideos | undefined> {
-  const query = new URLSearchParams({ limit: String(VIDEOS), ...api.firstOr(after) });
+  const query = new URLSearchParams({
+    limit: String(VIDEOS),
+    order: 'date',
+    ...api.firstOr(after),
+  });
   return isUser ? get(`/api/me/videos?${query}`) : api.json(`/api/videos?${query}`, true);
 }
 
@@ -96,7 +100,8 @@ async function unfinishedVideos(): Promise<Video[]> {
 
 async function newestOf<T>(channels: api.PersonalChannel[], kind: 'broadcasts' | 'clips') {
   const of = async ({ name, owner = name, tie }: api.PersonalChannel) => {
-    const path = `/api/channels/${name}/${kind}?limit=${PER_CHANNEL}&personal=1`;
+    const order = kind === 'broadcasts' ? '&order=newest' : '';
+    const path = `/api/channels/${name}/${kind}?limit=${PER_CHANNEL}&personal=1${order}`;
     const page = await get<Record<string, T[]>>(path).catch(() => undefined);
     return (page?.[kind] ?? []).map((item) => ({ ...item, channel: name, account: owner, tie }));
   };
@@ -108,7 +113,7 @@ async function withVideosOf(channels: api.PersonalChannel[], ofSite: Video[]): P
   const lacking = channels.filter(({ name }) => ofSite.every((v) => v.channel !== name));
   const own = (await newestOf<api.Broadcast>(lacking, 'broadcasts'))
     .filter((video) => !video.live && !video.draft)
-    .sort((a, b) => b.started_ms - a.started_ms);
+    .sort((a, b) => (b.date_ms ?? b.started_ms) - (a.date_ms ?? a.started_ms));
   return [...ofSite, ...sharePlaces(own, VIDEOS / 3, (video) => video.account)];
 }
 

@@ -139,6 +139,7 @@ export const firstOr = (after: string): Record<string, string> =>
 export async function search(text: string, limit: number, after = '', more = {}): Promise<Found> {
   const nothing: Found = { channels: [], categories: [], broadcasts: [], clips: [], meant: null };
   const query = new URLSearchParams({ q: text, limit: String(limit), ...firstOr(after), ...more });
+  query.set('order', 'date');
   // An older node has no personal search, and finds no clips.
   const own = await personal<Found>(`/api/me/search?${query}`);
   const incomplete = cookieUser() !== undefined;

@@ -122,7 +122,7 @@ interface Props {
 function Recordings({ channel, rerun, minutes, change }: Props) {
   const ids = rerun.recordings;
   const [words, setWords] = useState('');
-  const query = new URLSearchParams({ personal: '1', ...(words && { q: words }) });
+  const query = new URLSearchParams({ personal: '1', order: 'newest', ...(words && { q: words }) });
   const videos = useList<Broadcast>(`/api/channels/${channel}/broadcasts?${query}`, 'broadcasts');
   const { value: known, failed, again } = useLoaded(() => loadChosen(channel, ids), channel);
   if (!known) return failed ? <NoAnswer again={again} /> : <p role="status">{t.wait}</p>;

@@ -26,7 +26,11 @@ async function askOffer(channel: string, query = ''): Promise<Result<ChannelOffe
 }
 
 export async function loadOffer(channel: string, { broadcast = 'live', clip }: Subject = {}) {
-  const answer = await askOffer(channel, clip ? `?clip=${clip}` : `?broadcast=${broadcast}`);
+  const order = broadcast === 'live' ? '&order=date' : '';
+  const answer = await askOffer(
+    channel,
+    clip ? `?clip=${clip}` : `?broadcast=${broadcast}${order}`,
+  );
   return !answer.ok && answer.status === 404 ? loadPrices(channel) : answer;
 }
 

@@ -52,9 +52,11 @@ export class Channel {
     return viewer in this.tokens ? { authorization: `Bearer ${this.tokens[viewer]}` } : {};
   }
 
-  /** A path that begins with neither /api nor /hls is below the channel's. */
+  /** A path is below the channel's, unless it is of the API, video, a page or the sitemap. */
   ask(viewer, method, path, body, options = {}) {
-    const prefix = /^\/(api|hls)\//.test(path) ? '' : `/api/channels/${this.name}`;
+    const prefix = /^\/((api|hls|\w+\/vod)\/|sitemap\.xml)/.test(path)
+      ? ''
+      : `/api/channels/${this.name}`;
     const content = Buffer.isBuffer(body) ? body : Buffer.from(JSON.stringify(body) ?? '');
     const headers = { ...this.headersOf(viewer), ...options.headers };
     headers['content-length'] = content.length;
@@ -192,7 +194,23 @@ export class Channel {
     this.comparisons += model.takes.length;
   }
 
+  /** Search engines learn nothing of a video that a visitor may not watch. */
+  async compareForCrawler() {
+    const { model } = this;
+    const get = (path) => this.ask('visitor', 'GET', path);
+    const sitemap = String((await get('/sitemap.xml?videos=1')).bytes);
+    for (const take of model.takes.filter((one) => model.exists(one))) {
+      if (model.mayWatch('visitor', take)) continue;
+      const page = String((await get(`/${this.name}/vod/${take.broadcast}`)).bytes);
+      const poster = await get(`/hls/${this.name}/${take.broadcast}/poster.jpg`);
+      assert.ok(!sitemap.includes(take.broadcast), `the sitemap has ${nameOf(take)}`);
+      assert.ok(!page.includes('VideoObject'), `the page describes ${nameOf(take)}`);
+      assert.notEqual(poster.status, 200, `the poster of ${nameOf(take)}`);
+    }
+  }
+
   async compare() {
+    await this.compareForCrawler();
     for (const viewer of VIEWERS) await this.compareFor(viewer);
   }
 }

@@ -462,7 +462,8 @@ static const struct endpoint rows[] = {
     PUBLIC_GET("/api/channels/NAME/goal", AT_HOME, UNCACHED, NULL, TAKES(SHARED_FIELD), "object",
                ""),
     PUBLIC_GET("/api/users/NAME/picture", AT_ANY, CACHED_FILE, NULL, NULL, "image/jpeg", ""),
-    PUBLIC_GET("/NAME/feed.atom", AT_HOME, CACHED_PAGE, NULL, NULL, "application/atom+xml", ""),
+    PUBLIC_GET("/NAME/feed.atom", AT_HOME, CACHED_PAGE, NULL, TAKES(OPTIONAL("order", STRING)),
+               "application/atom+xml", "", .cache_by = "order"),
     {0},
 };
 static const struct role role = {.endpoints = (const struct endpoint *const[]){rows, NULL}};

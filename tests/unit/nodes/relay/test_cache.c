@@ -59,11 +59,14 @@ static void cache__takes_feeds_without_a_ticket_but_no_service_paths(void **stat
     struct viewer *v = get("/river/feed.atom?utm_source=a");
     reply("/river/feed.atom", 200, CONFIRM, "feed");
     expect(v, 200, "feed");
+    v = get("/river/feed.atom?order=date");
+    reply("/river/feed.atom?order=date", 200, CONFIRM, "by date");
+    expect(v, 200, "by date");
     fill("/river/feed.atom?ticket=a", CONFIRM, "own");
     fill("/auth/other", CONFIRM, "own");
     fill("/oauth2/other", CONFIRM, "own");
     fill("/metrics/other", CONFIRM, "own");
-    assert_int_equal(n_fetches(), 1);
+    assert_int_equal(n_fetches(), 2);
 }
 
 static void cache__tells_the_options_of_playlists_apart(void **state)

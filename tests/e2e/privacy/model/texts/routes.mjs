@@ -17,6 +17,7 @@ const KIND_BEFORE_ID = {
 function pagesOf({ name, ids }) {
   const items = { video: 'vod', clip: 'clip', collection: 'collection', event: 'event' };
   return [
+    '/robots.txt',
     ...['/', `/embed/${name}`, `/dock/${name}`, ...TABS.map((tab) => `/${name}${tab}`)],
     ...Object.entries(items).flatMap(([kind, word]) =>
       ids(kind).map((id) => `/${name}/${word}/${id}`),
@@ -41,7 +42,12 @@ function valuesOf(parameter, path, scene) {
     language: () => (/\{language\}|\/transcript$/.test(path) ? ['en'] : ['']),
     quality: () => ['source'],
     history: () => ['50'],
-    order: () => (path.endsWith('/broadcasts') ? ['title'] : undefined),
+    order: () => {
+      if (path.endsWith('/broadcasts')) return ['title'];
+      return /(\/videos|feed\.atom|\/offer)$/.test(path) ? ['date'] : undefined;
+    },
+    channels: () => (path === '/sitemap.xml' ? ['1'] : undefined),
+    videos: () => (path === '/sitemap.xml' ? ['1'] : undefined),
     ...Object.fromEntries(['follows', 'others', 'unlisted'].map((flag) => [flag, () => ['1']])),
   };
   return known[parameter]?.();

@@ -176,6 +176,99 @@ static void newest_videos__are_merged_by_their_milliseconds(void **state)
     assert_string_equal(all("broadcasts", "title"), "Algebra 1 ");
 }
 
+static void put_dated(unsigned id, uint32_t reach, int64_t date_ms)
+{
+    struct search_broadcast b = {.channel = "school",
+                                 .id = id,
+                                 .reach = reach,
+                                 .started_ms = START_MS + id,
+                                 .date_ms = date_ms};
+    (void)snprintf(b.title, sizeof(b.title), "Choir %u", id);
+    assert_int_equal(search_index_broadcast(search, &b, NULL), 0);
+}
+
+static struct search_query *ordered_query(const char *text, enum search_order order)
+{
+    struct search_query *query = query_of(text);
+    query->order = order;
+    query->scopes = scopes_of_pupil();
+    query->is_newest = text[0] == '\0';
+    for (enum search_list list = 0; query->is_newest && list < SEARCH_LISTS; list++) {
+        query->at[list].stage = list == SEARCH_BROADCASTS ? SEARCH_REST : SEARCH_ENDED;
+    }
+    return query;
+}
+
+static const char *titles_by(const char *text, enum search_order order)
+{
+    run(ordered_query(text, order));
+    return all("broadcasts", "title");
+}
+
+static void own_date__decides_only_if_it_is_asked_for(void **state)
+{
+    (void)state;
+    put_dated(1, FINDABLE_BY_ALL, 0);
+    put_dated(2, FINDABLE_BY_ALL, START_MS - SECOND_MS);
+    complete();
+    put_dated(3, FINDABLE_BY_MEMBERS, START_MS / 2);
+    put_dated(4, FINDABLE_BY_ALL, -START_MS);
+    assert_string_equal(titles_by("", SEARCH_BY_START), "Choir 4 Choir 3 Choir 2 Choir 1 ");
+    assert_string_equal(titles_by("", SEARCH_BY_DATE), "Choir 1 Choir 2 Choir 3 Choir 4 ");
+    assert_string_equal(titles_by("choir", SEARCH_BY_START), "Choir 3 Choir 4 Choir 2 Choir 1 ");
+    assert_string_equal(titles_by("choir", SEARCH_BY_DATE), "Choir 3 Choir 1 Choir 2 Choir 4 ");
+    put_dated(4, FINDABLE_BY_ALL, START_MS + SECOND_MS);
+    assert_int_equal(search_index_remove_broadcast(search, "school", 2, NULL), 0);
+    assert_string_equal(titles_by("choir", SEARCH_BY_DATE), "Choir 3 Choir 4 Choir 1 ");
+}
+
+static void archive_with_one_date__displaces_no_newer_video(void **state)
+{
+    enum { ARCHIVE = 4 * MANY }; /* so that some hashes are equal */
+    (void)state;
+    put_dated(1, FINDABLE_BY_ALL, 0);
+    for (unsigned id = 2; id <= ARCHIVE; id++) {
+        put_dated(id, FINDABLE_BY_ALL, START_MS / 2);
+    }
+    complete();
+    static const char *const texts[] = {"", "choir"};
+    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+        assert_memory_equal(titles_by(texts[i], SEARCH_BY_DATE), "Choir 1 ", strlen("Choir 1 "));
+        struct search_query *query = ordered_query(texts[i], SEARCH_BY_DATE);
+        assert_int_equal(count_all(query, SEARCH_BROADCASTS, "broadcast", NULL), ARCHIVE);
+    }
+}
+
+static void map__has_each_public_video_in_one_range(void **state)
+{
+    enum { RANGES = 4 };
+    json_t *seen = json_object();
+    (void)state;
+    for (unsigned id = 1; id <= MANY; id++) {
+        put_dated(id, id % 10 == 0 ? FINDABLE_BY_USERS : FINDABLE_BY_ALL, 0);
+    }
+    complete();
+    uint64_t n_read = 0;
+    for (int64_t key = 0; key < SEARCH_MAP_KEYS; key += SEARCH_MAP_KEYS / RANGES) {
+        struct search_map map = {
+            .list = SEARCH_BROADCASTS, .key = key, .end_key = key + (SEARCH_MAP_KEYS / RANGES)};
+        while (!map.has_ended) {
+            json_t *items = NULL;
+            assert_int_equal(search_index_map(search, &map, &items, NULL), 0);
+            for (size_t i = 0; i < json_array_size(items); i++) {
+                const json_t *id = json_object_get(json_array_get(items, i), "broadcast");
+                assert_int_equal(json_object_set_new(seen, json_string_value(id), json_true()), 0);
+            }
+            json_decref(items);
+        }
+        assert_in_range(map.n_read, MANY / RANGES / 2, MANY / RANGES * 2);
+        n_read += map.n_read;
+    }
+    assert_int_equal(n_read, MANY - (MANY / 10));
+    assert_int_equal(json_object_size(seen), n_read);
+    json_decref(seen);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -187,6 +280,9 @@ int main(void)
         TEST(refused_audience__is_skipped_only_in_its_channel),
         TEST(protected_stream__gives_no_category_and_no_suggestion),
         TEST(newest_videos__are_merged_by_their_milliseconds),
+        TEST(own_date__decides_only_if_it_is_asked_for),
+        TEST(archive_with_one_date__displaces_no_newer_video),
+        TEST(map__has_each_public_video_in_one_range),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

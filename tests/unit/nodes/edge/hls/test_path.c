@@ -33,6 +33,7 @@ static void path__every_form_is_understood(void **state)
     assert_int_equal(p.target, EDGE_VOD_PLAYLIST);
     assert_string_equal(p.rendition, "source");
     assert_int_equal(parsed("/hls/demo/0123456789abcdef/thumb.jpg").target, EDGE_VOD_THUMB);
+    assert_int_equal(parsed("/hls/demo/0123456789abcdef/poster.jpg").target, EDGE_POSTER);
     p = parsed("/hls/demo/0123456789abcdef/source/init-3.mp4");
     assert_int_equal(p.target, EDGE_INIT);
     assert_int_equal(p.msn, 3);

@@ -80,7 +80,7 @@ static void page__of_a_channel_has_a_preview_and_data(void **state)
         "<meta name=\"twitter:card\" content=\"summary_large_image\">",
         "type=\"application/json+oembed\" href=\"" SITE "/api/oembed?format=json&amp;url="
         "http%3A%2F%2Flive.example%2Fdemo\">",
-        "type=\"application/atom+xml\" title=\"DeMo\" href=\"" SITE "/demo/feed.atom\">",
+        "type=\"application/atom+xml\" title=\"DeMo\" href=\"" SITE "/demo/feed.atom?order=date\">",
         "<a href=\"/hls/demo/master.m3u8\">",
     };
     for (unsigned i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
@@ -330,6 +330,39 @@ static void feed__has_past_and_running_broadcasts(void **state)
     get("/demo2/feed.atom", 404);
 }
 
+/* --- Search engines --- */
+
+static void recording__is_described_once_it_has_ended(void **state)
+{
+    static const char begin[] = "<script type=\"application/ld+json\">";
+    (void)state;
+    demo(HOSTILE);
+    feed_live(&f);
+    feed_segments(&f, 0, 0, 1);
+    assert_int_equal(feed_thumbnail(&f, BROADCAST "/t.jpg"), VERDICT_OK);
+    assert_false(has(get("/demo/vod/" BROADCAST, 200), begin));
+    assert_int_equal(feed_end(&f, f.session), VERDICT_OK);
+    assert_false(has(get("/embed/demo/" BROADCAST, 200), begin));
+    const char *page = get("/demo/vod/" BROADCAST, 200);
+    assert_has(page, "og:image\" content=\"" SITE "/hls/demo/" BROADCAST "/poster.jpg\">");
+    assert_has(page, "summary_large_image");
+    assert_has(page, begin);
+    const char *from = strstr(page, begin) + strlen(begin);
+    json_t *video = json_loadb(from, (size_t)(strstr(from, "</script>") - from), 0, NULL);
+    assert_string_equal(json_string_value(json_object_get(video, "contentUrl")),
+                        SITE "/hls/demo/vod/" BROADCAST ".m3u8");
+    assert_string_equal(json_string_value(json_object_get(video, "uploadDate")),
+                        "2026-01-02T03:04:05Z");
+    json_decref(video);
+}
+
+static void robots__name_the_sitemap(void **state)
+{
+    (void)state;
+    demo("A title");
+    assert_has(get("/robots.txt", 200), "\nSitemap: " SITE "/sitemap.xml\n");
+}
+
 #define TEST(t) cmocka_unit_test_setup_teardown(t, edge_setup, edge_teardown)
 static bool is_incomplete;
 
@@ -371,6 +404,8 @@ int main(void)
         TEST(oembed__is_a_player_that_fits),
         TEST(oembed__refuses_other_addresses_and_formats),
         TEST(feed__has_past_and_running_broadcasts),
+        TEST(recording__is_described_once_it_has_ended),
+        TEST(robots__name_the_sitemap),
         TEST(incomplete_view__serves_nothing_with_settings),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -12,7 +12,7 @@
 
 #include "nodes/edge/edge.h"
 #include "nodes/edge/site/address.h"
-#include "nodes/edge/site/text.h"
+#include "nodes/site/markup.h"
 #include "views/text.h"
 
 static char text[1 << 16];
@@ -34,7 +34,7 @@ static const char *escaped(const char *from)
 {
     struct bytes b;
     bytes_init(&b, sizeof(text));
-    edge_text_put(&b, from);
+    markup_put(&b, from);
     return taken(&b);
 }
 
@@ -65,10 +65,10 @@ static void text__hostile_titles_stay_text(void **state)
     }
     struct bytes b;
     bytes_init(&b, 64);
-    edge_text_put_short(&b, "\xc3\xa4<b>", 2);
+    markup_put_short(&b, "\xc3\xa4<b>", 2);
     assert_string_equal(taken(&b), "\xc3\xa4&lt;\xe2\x80\xa6");
     bytes_init(&b, 64);
-    edge_text_put_short(&b, "\xc3\xa4<", 2);
+    markup_put_short(&b, "\xc3\xa4<", 2);
     assert_string_equal(taken(&b), "\xc3\xa4&lt;");
 }
 
@@ -172,7 +172,7 @@ static void json__in_a_page_is_equal_and_without_tags(void **state)
         char *json = json_dumps(value, JSON_COMPACT);
         struct bytes b;
         bytes_init(&b, sizeof(text));
-        edge_text_put_json(&b, json, strlen(json));
+        markup_put_json(&b, json, strlen(json));
         const char *to = taken(&b);
         assert_null(strpbrk(to, "<"));
         assert_null(strstr(to, "\xe2\x80\xa8"));

@@ -1,4 +1,4 @@
-#include "nodes/edge/site/text.h"
+#include "nodes/site/markup.h"
 
 #include <limits.h>
 #include <string.h>
@@ -6,11 +6,22 @@
 
 #include "views/text.h"
 
+static size_t sequence_len(uint8_t first)
+{
+    if (first < 0xc0) {
+        return 1;
+    }
+    if (first < 0xe0) {
+        return 2;
+    }
+    return first < 0xf0 ? 3 : 4;
+}
+
 /* Length of the character at s; 0: it is omitted. */
 static size_t character(const char *s)
 {
-    const uint8_t c = (uint8_t)s[0];
-    size_t points = 0, n = c < 0xc0 ? 1 : c < 0xe0 ? 2 : c < 0xf0 ? 3 : 4;
+    const size_t n = sequence_len((uint8_t)s[0]);
+    size_t points = 0;
     if (strnlen(s, n) < n || !text_valid(s, n, &points) || points != 1) {
         return 0;
     }
@@ -39,7 +50,7 @@ static const char *entity(char c)
     }
 }
 
-void edge_text_put_short(struct bytes *out, const char *text, unsigned max)
+void markup_put_short(struct bytes *out, const char *text, unsigned max)
 {
     while (*text != '\0') {
         const char *other = entity(*text);
@@ -53,13 +64,13 @@ void edge_text_put_short(struct bytes *out, const char *text, unsigned max)
     }
 }
 
-void edge_text_put(struct bytes *out, const char *text)
+void markup_put(struct bytes *out, const char *text)
 {
-    edge_text_put_short(out, text, UINT_MAX);
+    markup_put_short(out, text, UINT_MAX);
 }
 
 /* U+2028 and U+2029 end a line in older scripts, though not in JSON. */
-void edge_text_put_json(struct bytes *out, const char *json, size_t len)
+void markup_put_json(struct bytes *out, const char *json, size_t len)
 {
     size_t from = 0;
     for (size_t i = 0; i < len; i++) {
@@ -75,7 +86,7 @@ void edge_text_put_json(struct bytes *out, const char *json, size_t len)
     bytes_put(out, json + from, len - from);
 }
 
-void edge_text_put_time(struct bytes *out, int64_t ms)
+void markup_put_time(struct bytes *out, int64_t ms)
 {
     struct tm tm;
     char text[32] = "1970-01-01T00:00:00Z";

@@ -1,0 +1,64 @@
+// yt-dlp from conda-forge downloads a recording from its page, with its details.
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+import { promisify } from 'node:util';
+import { Cluster, top } from '../e2e/lib/cluster.mjs';
+import { H264, makeFile, PICTURE, SOUND, uploader } from '../e2e/uploads/upload.mjs';
+import { importVideo } from '../e2e/videos/archive.mjs';
+
+const YT_DLP = join(top, 'build/yt-dlp/bin/yt-dlp');
+const SECONDS = 12;
+const DETAILS = {
+  title: 'Canoes & "kayaks", 第3回',
+  description: 'How we bent the <ribs>.\nIn Köln.',
+  date: '2019-04-12T10:00:00Z',
+  chapters: ['0:00 Steam', '0:08 Ribs'],
+};
+const run = promisify(execFile);
+
+let cluster, club, film;
+before(async () => {
+  cluster = await Cluster.start('media.ladder = none', undefined, 1);
+  club = await uploader(cluster, 'club');
+  const words = `${PICTURE} ${SOUND} -t ${SECONDS} ${H264} -c:a aac`;
+  film = await makeFile(cluster.dir, 'film.mp4', words);
+});
+after(() => cluster?.stop());
+
+/** Resolves with the path of its files, without their endings. */
+async function download(id) {
+  const options = '--ignore-config --no-cache-dir --write-info-json --write-thumbnail';
+  const page = `${cluster.nodes[0].http}/club/vod/${id}`;
+  const words = [...options.split(' '), '--proxy', '', '--output', '%(id)s.%(ext)s', page];
+  await run(YT_DLP, words, { cwd: cluster.dir });
+  return join(cluster.dir, id);
+}
+
+test('it gets the video with its title, date, description, chapters and thumbnail', async () => {
+  const files = await download(await importVideo(club, film, DETAILS));
+  const info = JSON.parse(readFileSync(`${files}.info.json`));
+  assert.deepEqual(
+    [info.title, info.description, info.timestamp * 1000, info.upload_date],
+    [DETAILS.title, DETAILS.description, Date.parse(DETAILS.date), '20190412'],
+  );
+  assert.deepEqual(
+    info.chapters.map(({ start_time, title }) => [start_time, title]),
+    [
+      [0, 'Steam'],
+      [8, 'Ribs'],
+    ],
+  );
+  assert.ok(existsSync(`${files}.jpg`));
+  const words = '-v error -of json -show_entries format=duration:stream=codec_type'.split(' ');
+  const { streams, format } = JSON.parse((await run('ffprobe', [...words, `${files}.mp4`])).stdout);
+  assert.deepEqual(streams.map((stream) => stream.codec_type).sort(), ['audio', 'video']);
+  assert.ok(Math.abs(format.duration - SECONDS) < 0.5, format.duration);
+});
+
+test('it gets no draft', async () => {
+  const id = await importVideo(club, film, { title: 'Draft' }, null);
+  await assert.rejects(download(id), /Unsupported URL/);
+});
