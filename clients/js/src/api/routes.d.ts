@@ -159,9 +159,8 @@ export interface Routes {
     to_ms?: number; exact?: boolean }, A.NewCut];
   'POST /api/channels/*/end': [Empty, object];
   'POST /api/channels/*/imports': [{ length: number; source?: string; title?: string;
-    description?: string; date?: string; chapters?: Array<string>;
-    pending?: Array<'thumbnail' | 'captions' | 'collections' | 'audience'>; metadata?: string },
-    A.Upload];
+    description?: string; date?: string; chapters?: Array<string>; pending?: Array<'thumbnail' |
+    'captions' | 'collections' | 'audience'>; metadata?: string }, A.Upload];
   'POST /api/channels/*/key': [Empty, A.NewKey];
   'POST /api/channels/*/restream': [{ server: string; key?: string }, A.Target];
   'POST /api/channels/*/schedule': [{ title: string; description?: string; start: string;
