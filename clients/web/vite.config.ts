@@ -4,6 +4,7 @@ import { manualChunks } from './tools/chunks';
 import { emoji } from './tools/emoji';
 import { library } from './tools/library/plugin';
 import { texts } from './tools/texts/plugin.mjs';
+import { zip } from './tools/zip';
 
 // `npm run dev` shows the page against a running node: WEIR_NODE=http://127.0.0.1:8081.
 const node = process.env.WEIR_NODE ?? 'http://127.0.0.1:8081';
@@ -15,7 +16,7 @@ function chunkFileNames({ moduleIds }: { moduleIds: string[] }) {
 }
 
 export default defineConfig({
-  plugins: [emoji, texts, library(fileURLToPath(new URL('../..', import.meta.url)))],
+  plugins: [emoji, texts, zip, library(fileURLToPath(new URL('../..', import.meta.url)))],
   resolve: { alias: { 'weir-client': fileURLToPath(new URL('../js/src', import.meta.url)) } },
   build: {
     target: ['es2022', 'safari15.4'],

@@ -102,8 +102,10 @@ test('zip: each file that can not be read is named', async () => {
   const files = [['a.mp4', FILM.subarray(0, 9000)]];
   const ofVideo = async (zip) => codes((await readFiles([zip])).videos[0]);
   assert.deepEqual(await ofVideo(fromDisk(zipOf(files, ['-P', 'secret']))), ['encrypted']);
-  const lzma = edited(zipOf(files), (entry) => entry.writeUInt16LE(14, 10));
-  assert.deepEqual(await ofVideo(lzma), ['compression']);
+  for (const method of Object.values({ deflate64: 9, lzma: 14 })) {
+    const zip = edited(zipOf(files), (entry) => entry.writeUInt16LE(method, 10));
+    assert.deepEqual(await ofVideo(zip), ['compression']);
+  }
   assert.deepEqual(await ofVideo(chosen('empty.mp4', '')), ['damaged']);
   const whole = fs.readFileSync(zipOf(files));
   const { problems, videos } = await readFiles([
@@ -119,6 +121,19 @@ test('zip: each file that can not be read is named', async () => {
   ]);
   assert.equal(videos.length, 1);
   assert.deepEqual(codes(await readFolder([['notes.txt', 'x']])), ['nothing_found']);
+});
+
+test('zip: a browser that can not inflate reads stored entries and folders', async (t) => {
+  const { DecompressionStream } = globalThis;
+  t.after(() => Object.assign(globalThis, { DecompressionStream }));
+  globalThis.DecompressionStream = undefined;
+  const files = takeoutFiles({ videos: [video(0, 'Talk')] });
+  const { problems } = await readFiles([fromDisk(zipOf(files))]);
+  assert.deepEqual(problems, [{ code: 'old_browser', file: 'some.zip' }]);
+  const stored = await readFiles([fromDisk(zipOf(files, ['-0']))]);
+  for (const archive of [stored, await readFolder(files)]) {
+    assert.deepEqual([archive.videos[0].file.name, archive.problems], ['Talk.mp4', []]);
+  }
 });
 
 test('zip: names of macOS and Windows, without the flag for UTF-8', async () => {

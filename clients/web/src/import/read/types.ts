@@ -13,6 +13,7 @@ export type ProblemCode =
   | Fault
   | 'nothing_found'
   | 'not_zip'
+  | 'old_browser'
   | 'too_many_files'
   | 'missing_part'
   | 'missing_files'
@@ -26,6 +27,8 @@ export type ProblemCode =
   | 'unfinished'
   | 'no_file'
   | 'ambiguous'
+  | 'other_duration'
+  | 'unverified'
   | 'live'
   | 'bad_date'
   | 'shortened'

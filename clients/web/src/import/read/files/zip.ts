@@ -1,11 +1,12 @@
 // Lists a ZIP file, and reads nothing but its directory.
-// This build of zip.js has no WebAssembly, which the page's security policy forbids.
+// This entry point of zip.js has no inflater, which would exceed the screen's size. It uses the
+// browser's DecompressionStream.
 import {
   configure,
   Reader,
   ZipReader,
   type FileEntry,
-} from '@zip.js/zip.js/lib/zip-core-native.js';
+} from '@zip.js/zip.js/lib/zip-core-custom.js';
 import { LIMITS } from '../limits';
 import type { Fault, ProblemCode, SourceFile } from '../types';
 import { cleanPath, nameOf } from './names';
@@ -14,8 +15,9 @@ import { faultOf } from './pieces';
 // An entry occupies one of `maxWorkers` while its upload waits, also without web workers.
 configure({ useWebWorkers: false, maxWorkers: 64 });
 
-/** Stored, Deflate, and the Deflate64 that Windows uses for large files. */
-const METHODS = [0, 8, 9];
+/** No browser reads Deflate64, which Windows uses for files above 2 GiB. */
+const STORED = 0;
+const DEFLATE = 8;
 
 /** Reads only on request. How far `Blob.stream()` reads ahead is up to the browser. */
 class SliceReader extends Reader<Blob> {
@@ -31,7 +33,7 @@ class SliceReader extends Reader<Blob> {
 
 function faultOfEntry(entry: FileEntry): Fault | undefined {
   if (entry.encrypted) return 'encrypted';
-  if (!METHODS.includes(entry.compressionMethod)) return 'compression';
+  if (![STORED, DEFLATE].includes(entry.compressionMethod)) return 'compression';
   const most = Math.max(entry.compressedSize * LIMITS.expansion, LIMITS.freeEntryBytes);
   return entry.uncompressedSize > most ? 'expands' : undefined;
 }
@@ -66,6 +68,8 @@ export async function listZip(zip: File, room: number): Promise<SourceFile[] | P
   // No entry is written to a disk, so no name is dangerous.
   const reader = new ZipReader(new SliceReader(zip), { filenameValidation: 'tolerant' });
   const mostBytes = Math.max(zip.size * LIMITS.expansion, LIMITS.freeArchiveBytes);
+  // Without 'deflate-raw', zip.js uses the format 'gzip'. Safari has neither before 16.4.
+  const canInflate = typeof DecompressionStream === 'function';
   const files: SourceFile[] = [];
   let entries = 0;
   let bytes = 0;
@@ -75,6 +79,7 @@ export async function listZip(zip: File, room: number): Promise<SourceFile[] | P
       bytes += entry.uncompressedSize;
       if (entries > room) return 'too_many_files';
       if (bytes > mostBytes) return 'expands';
+      if (entry.compressionMethod === DEFLATE && !canInflate) return 'old_browser';
       if (!entry.directory) files.push(fileOf(entry, zip.name));
     }
   } catch (error) {
