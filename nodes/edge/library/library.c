@@ -258,16 +258,24 @@ static int read_at_once(struct cached_channel *c, enum video_depth depth)
         rc = video_index_step(&c->index);
     }
     update_size(c);
+    if (rc == 0 && !video_index_is_current(&c->index, FOR_SEARCH)) {
+        work_start(&c->work, 0, on_slice);
+    }
     return rc;
+}
+
+const struct video_index *library_index_at_once(struct library *library, const char *channel)
+{
+    struct cached_channel *c = channel_get(library, channel);
+    const bool is_current = c != NULL && read_at_once(c, FOR_LISTS) == 0 &&
+                            video_index_is_current(&c->index, FOR_LISTS);
+    return is_current ? &c->index : NULL;
 }
 
 const struct video_index *library_index(struct library *library, const struct endpoint_call *call)
 {
     struct cached_channel *c = channel_get(library, call->name);
     int rc = c != NULL ? read_at_once(c, depth_of(call)) : WEIR_ENOMEM;
-    if (rc == 0 && !video_index_is_current(&c->index, FOR_SEARCH)) {
-        work_start(&c->work, 0, on_slice);
-    }
     if (rc == 0 && video_index_is_current(&c->index, depth_of(call))) {
         return &c->index;
     }

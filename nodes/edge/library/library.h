@@ -22,6 +22,9 @@ void library_free(struct library *library); /* may be NULL */
 /* The current index of the channel NAME, with descriptions if the request has `q`. It is valid
  * until the handler returns. NULL: the request was answered, or its handler runs again later. */
 const struct video_index *library_index(struct library *library, const struct endpoint_call *call);
+/* The same without descriptions, for a response that can't wait. NULL: it is still being read, or
+ * has failed. */
+const struct video_index *library_index_at_once(struct library *library, const char *channel);
 
 /* Searches the chapters and captions of the channel NAME for `q`. Then it calls `serve`, unless the
  * request has ended. That borrows `found`, which is empty if the index can't be asked. It returns

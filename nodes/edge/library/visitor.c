@@ -21,12 +21,10 @@ bool visitor_open(const struct endpoint_call *call, struct visitor *ret)
     return ret->index != NULL;
 }
 
-bool visitor_open_as_anybody(const struct endpoint_call *call, struct visitor *ret)
+void visitor_init_anybody(const struct node *node, const struct video_index *index,
+                          struct visitor *ret)
 {
-    const struct edge *e = call->role;
-    *ret = (struct visitor){.reader = {.node = e->node, .channel = call->name},
-                            .index = library_index(e->library, call)};
-    return ret->index != NULL;
+    *ret = (struct visitor){.reader = {.node = node, .channel = index->channel}, .index = index};
 }
 
 static int tier_of(const struct visitor *v, uint64_t id)

@@ -32,8 +32,9 @@ struct visitor {
 
 /* False: the request was answered, or its handler runs again later. */
 bool visitor_open(const struct endpoint_call *call, struct visitor *ret_visitor);
-/* The same for a response that everybody gets, whatever the request says. */
-bool visitor_open_as_anybody(const struct endpoint_call *call, struct visitor *ret_visitor);
+/* For a response that everybody gets, whatever the request says. */
+void visitor_init_anybody(const struct node *node, const struct video_index *index,
+                          struct visitor *ret_visitor);
 /* `video` may be NULL, which is hidden. */
 enum video_access visitor_access(struct visitor *visitor, const struct library_video *video);
 /* The shape `Broadcast`, or null for NULL. NULL: it can't be read, or is hidden. */

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/text/strbuf.h"
+#include "nodes/edge/library/library.h"
 #include "nodes/edge/library/ranking.h"
 #include "nodes/edge/library/visitor.h"
 #include "nodes/edge/listings/kept.h"
@@ -240,9 +241,11 @@ void edge_feed(const struct endpoint_call *call)
             edge_fail(ex, subject.status == 404 ? WEIR_ENOTFOUND : WEIR_EUNAVAILABLE, "channel");
             return;
         }
-        if (!visitor_open_as_anybody(call, &anybody)) {
+        const struct video_index *index = library_index(e->library, call);
+        if (index == NULL) {
             return;
         }
+        visitor_init_anybody(e->node, index, &anybody);
         bytes_init(&out, 2 * EDGE_PAGE_MAX);
         int rc = render(&subject, &anybody, is_by_date, &out);
         body = edge_rendered(ex, rc, "feed", &out);

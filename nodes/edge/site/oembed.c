@@ -4,6 +4,7 @@
 #include "net/json/grow.h"
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/site/moved.h"
+#include "nodes/edge/site/newest.h"
 #include "nodes/edge/site/page.h"
 #include "nodes/services/forwarding/forward.h"
 #include "nodes/services/forwarding/site_url.h"
@@ -169,7 +170,7 @@ void edge_api_oembed(const struct endpoint_call *call)
         edge_error(ex, 404, "this is no address of a channel or broadcast here\n");
         return;
     }
-    if (home_forward_channel(e->node, ex, address.channel)) {
+    if (home_forward_channel(e->node, ex, address.channel) || !edge_newest_await(call, &address)) {
         return;
     }
     edge_subject_read(e, &address, site, &subject);

@@ -7,6 +7,7 @@
 #include "nodes/edge/listings/json.h"
 #include "nodes/edge/listings/streams.h"
 #include "nodes/edge/site/moved.h"
+#include "nodes/edge/site/newest.h"
 #include "nodes/edge/site/page.h"
 #include "nodes/edge/site/video_object.h"
 #include "nodes/services/video/broadcast_json.h"
@@ -14,12 +15,10 @@
 #include "nodes/site/markup.h"
 #include "views/recording/details.h"
 
-#define HOME_STREAMS  60 /* with their data */
-#define HOME_LINKS    100
-#define PAST_LINKS    20
-#define PAST_READ_MAX 100
-#define EMBED_WIDTH   1280
-#define EMBED_HEIGHT  720
+#define HOME_STREAMS 60 /* with their data */
+#define HOME_LINKS   100
+#define EMBED_WIDTH  1280
+#define EMBED_HEIGHT 720
 
 /* --- Pieces --- */
 
@@ -340,7 +339,7 @@ void edge_page_put_head(const struct edge_subject *s, struct bytes *out)
 struct past {
     const struct edge_subject *subject;
     struct bytes *out;
-    unsigned n, n_read;
+    unsigned n;
 };
 
 static int put_past(void *data, const struct lifecycle_broadcast *b)
@@ -348,20 +347,17 @@ static int put_past(void *data, const struct lifecycle_broadcast *b)
     struct past *p = data;
     const char *channel = p->subject->address->channel;
     struct lifecycle_info info;
-    if (lifecycle_is_recording(b) &&
-        watch_broadcast_is_open(p->subject->edge->node->views, channel, b->id)) {
-        (void)lifecycle_info(p->subject->edge->node->views, channel, b->id, &info);
-        bytes_printf(p->out, "%s<li><a href=\"/%s/vod/%016" PRIx64 "\">",
-                     p->n == 0 ? "<h2>Videos</h2>\n<ul>\n" : "", channel, b->id);
-        put_date(p->out, recording_shown_ms(p->subject->edge->node->views, channel, b));
-        bytes_printf(p->out, " <bdi>");
-        markup_put(p->out, info.title);
-        bytes_printf(p->out,
-                     "</bdi></a> (<a href=\"/hls/%s/vod/%016" PRIx64 ".m3u8\">playlist</a>)</li>\n",
-                     channel, b->id);
-        p->n++;
-    }
-    return p->n == PAST_LINKS || ++p->n_read == PAST_READ_MAX ? 1 : 0;
+    (void)lifecycle_info(p->subject->edge->node->views, channel, b->id, &info);
+    bytes_printf(p->out, "%s<li><a href=\"/%s/vod/%016" PRIx64 "\">",
+                 p->n == 0 ? "<h2>Videos</h2>\n<ul>\n" : "", channel, b->id);
+    put_date(p->out, recording_shown_ms(p->subject->edge->node->views, channel, b));
+    bytes_printf(p->out, " <bdi>");
+    markup_put(p->out, info.title);
+    bytes_printf(p->out,
+                 "</bdi></a> (<a href=\"/hls/%s/vod/%016" PRIx64 ".m3u8\">playlist</a>)</li>\n",
+                 channel, b->id);
+    p->n++;
+    return 0;
 }
 
 static void put_channel_body(const struct edge_subject *s, struct bytes *out)
@@ -385,7 +381,7 @@ static void put_channel_body(const struct edge_subject *s, struct bytes *out)
         bytes_printf(out, "<p><a href=\"/hls/%s/master.m3u8\">Playlist for other players</a></p>\n",
                      a->channel);
     }
-    (void)lifecycle_broadcasts(s->edge->node->views, a->channel, put_past, &past);
+    (void)edge_newest_walk(s->edge, a->channel, put_past, &past);
     bytes_printf(out, "%s<p><a href=\"/\">All live channels</a></p>\n",
                  past.n > 0 ? "</ul>\n" : "");
 }

@@ -10,6 +10,7 @@
 #include "base/text/affix.h"
 #include "nodes/edge/site/manifest.h"
 #include "nodes/edge/site/moved.h"
+#include "nodes/edge/site/newest.h"
 #include "nodes/edge/site/page.h"
 #include "nodes/edge/site/robots.h"
 #include "nodes/services/directory/directory.h"
@@ -313,6 +314,18 @@ static bool forward_page(const struct node *node, struct http_exchange *ex,
            directory_forward(node, ex);
 }
 
+static void serve_page(const struct endpoint_call *call)
+{
+    struct edge *e = call->role;
+    struct http_exchange *ex = call->ex;
+    struct edge_address address;
+    edge_address_parse(strcmp(http_path(ex), "/" PAGE) == 0 ? "/" : http_path(ex), &address);
+    if (!edge_moved_redirect(e->node, ex, &address) && !forward_page(e->node, ex, &address) &&
+        edge_newest_await(call, &address)) {
+        edge_page_send(e, ex, &address);
+    }
+}
+
 /* RFC 9725 requires an empty success there. An older channel with that name keeps its page. */
 static bool is_whip_endpoint(const struct node *node, const struct http_exchange *ex)
 {
@@ -326,7 +339,6 @@ void edge_static(void *data, struct http_exchange *ex)
 {
     struct edge *e = data;
     char name[NAME_BYTES];
-    struct edge_address address;
     if (is_whip_endpoint(e->node, ex)) {
         http_respond(ex, 204, "", "Cache-Control: no-store\r\n" HTTP_OPEN, NULL);
         return;
@@ -336,10 +348,8 @@ void edge_static(void *data, struct http_exchange *ex)
         return;
     }
     if (strcmp(name, PAGE) == 0) {
-        edge_address_parse(strcmp(http_path(ex), "/" PAGE) == 0 ? "/" : http_path(ex), &address);
-        if (!edge_moved_redirect(e->node, ex, &address) && !forward_page(e->node, ex, &address)) {
-            edge_page_send(e, ex, &address);
-        }
+        static const struct endpoint page = {.serve = serve_page};
+        serve_page(&(struct endpoint_call){.role = e, .endpoint = &page, .ex = ex});
         return;
     }
     if (strcmp(name, EDGE_MANIFEST) == 0) {

@@ -5,6 +5,7 @@
 
 #include "base/text/utf8.h"
 #include "nodes/edge/listings/json.h"
+#include "nodes/edge/site/newest.h"
 #include "nodes/edge/site/page.h"
 #include "nodes/services/video/thumbnail.h"
 #include "nodes/site/audience/paywall.h"
@@ -18,7 +19,6 @@
 #include "views/recording/collections.h"
 #include "views/schedule/link.h"
 
-#define READ_MAX            20  /* broadcasts, to find a picture */
 #define COLLECTION_READ_MAX 100 /* videos, to find one that anybody may see */
 
 /* 404 only if this node has read everything. */
@@ -304,18 +304,25 @@ struct search {
     struct views *views;
     const char *channel;
     struct edge_picture *picture;
-    unsigned n_read;
 };
 
-/* 1: found; 2: none of the newest has one. */
+/* 1: found. */
 static int search_in(void *data, const struct lifecycle_broadcast *b)
 {
     struct search *s = data;
-    if (watch_broadcast_is_open(s->views, s->channel, b->id) &&
-        thumbnail(s->views, s->channel, b->id, s->picture)) {
-        return 1;
+    return thumbnail(s->views, s->channel, b->id, s->picture) ? 1 : 0;
+}
+
+/* That of its running broadcast, or else of its newest video that has one. */
+static bool channel_picture(const struct edge_subject *s, struct edge_picture *ret)
+{
+    struct search search = {s->edge->node->views, s->address->channel, ret};
+    const struct lifecycle_channel *live = lifecycle_live(search.views, search.channel);
+    if (live != NULL && watch_broadcast_is_open(search.views, search.channel, live->broadcast.id) &&
+        thumbnail(search.views, search.channel, live->broadcast.id, ret)) {
+        return true;
     }
-    return ++s->n_read == READ_MAX ? 2 : 0;
+    return edge_newest_walk(s->edge, search.channel, search_in, &search);
 }
 
 static bool owner_picture(const struct edge_subject *s, struct edge_picture *ret)
@@ -339,7 +346,7 @@ static bool owner_picture(const struct edge_subject *s, struct edge_picture *ret
 bool edge_subject_picture(const struct edge_subject *s, struct edge_picture *ret)
 {
     const char *channel = s->address->channel;
-    struct search search = {.views = s->edge->node->views, .channel = channel, .picture = ret};
+    struct views *views = s->edge->node->views;
     *ret = (struct edge_picture){.width = 0};
     if (!s->known) {
         return false;
@@ -351,13 +358,10 @@ bool edge_subject_picture(const struct edge_subject *s, struct edge_picture *ret
     }
     if (s->address->collection != 0) {
         const uint64_t cover = s->collection.cover;
-        return (cover != 0 && thumbnail(search.views, channel, cover, ret)) ||
-               owner_picture(s, ret);
+        return (cover != 0 && thumbnail(views, channel, cover, ret)) || owner_picture(s, ret);
     }
-    return thumbnail(search.views, channel, s->broadcast.id, ret) ||
-           (!s->address->has_broadcast &&
-            lifecycle_broadcasts(s->edge->node->views, channel, search_in, &search) == 1) ||
-           owner_picture(s, ret);
+    return thumbnail(views, channel, s->broadcast.id, ret) ||
+           (!s->address->has_broadcast && channel_picture(s, ret)) || owner_picture(s, ret);
 }
 
 bool edge_subject_large_picture(const struct edge_subject *s, struct edge_picture *ret)
