@@ -493,8 +493,9 @@ int search_index_broadcast(struct search_index *index, const struct search_broad
     /* Uploads of one second keep their order. */
     row.id = newest_first(b->started_ms) + ((999 - b->started_ms % 1000) << MS_BITS) +
              (hash_of(b->channel, b->id) >> MS_BITS);
+    const bool is_older = search_date_ms(b->started_ms, b->date_ms) != b->started_ms;
     const int64_t dated_id =
-        b->date_ms != 0 ? newest_first(b->date_ms) + hash_of(b->channel, b->id) : row.id;
+        is_older ? newest_first(b->date_ms) + hash_of(b->channel, b->id) : row.id;
     const int64_t distance = dated_id - row.id;
     row_begin(&row, b->reach);
     row_text(index, &row, 4, b->title);

@@ -148,8 +148,15 @@ struct search_note {
     bool is_stream;  /* this is that row */
 };
 
-/* Of broadcasts. By date, one without a date of its own has its start. */
+/* Of broadcasts. */
 enum search_order { SEARCH_BY_START, SEARCH_BY_DATE, SEARCH_ORDERS };
+
+/* The time that orders a video by date. `own_ms` 0: it has no date of its own. Editors choose that
+ * date, so it never moves a video ahead of other channels' newer ones. */
+static inline int64_t search_date_ms(int64_t started_ms, int64_t own_ms)
+{
+    return own_ms != 0 && own_ms < started_ms ? own_ms : started_ms;
+}
 
 struct search_query {
     char text[SEARCH_QUERY_MAX + 1];

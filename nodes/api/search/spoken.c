@@ -166,9 +166,7 @@ static bool date_hits(struct home_search *s)
         struct transcript_hit *hit = &s->hits.at[i];
         const int64_t date_ms =
             recording_date_ms(s->req->views, s->query.channels[hit->channel], hit->broadcast);
-        if (date_ms != 0) {
-            hit->started_ms = date_ms;
-        }
+        hit->started_ms = search_date_ms(hit->started_ms, date_ms);
         if (!api_yield(s->req)) {
             return false;
         }
@@ -269,8 +267,9 @@ static int group_partitions(const struct node *node, json_t *groups, json_t *fir
 
 static json_int_t time_ms_of(const json_t *video, enum search_order order)
 {
-    const json_t *date = order == SEARCH_BY_DATE ? json_object_get(video, "date_ms") : NULL;
-    return json_integer_value(date != NULL ? date : json_object_get(video, "started_ms"));
+    const json_int_t started_ms = json_integer_value(json_object_get(video, "started_ms"));
+    const json_int_t date_ms = json_integer_value(json_object_get(video, "date_ms"));
+    return order == SEARCH_BY_DATE ? search_date_ms(started_ms, date_ms) : started_ms;
 }
 
 /* Moves the newest of the homes' videos to the page. False: none is left, or no memory. */

@@ -3,7 +3,8 @@
  *   channel, broadcast, clip   the rows; `digest` tells whether one has changed
  *   category                   how many channels each has; its id is a hash of its normal spelling
  *   *_text                     their words, in FTS5
- *   dated_text                 those of broadcasts again, because FTS5 reads only in one order
+ *   started_text, dated_text   in place of broadcast_text, for a video whose two ids differ;
+ *                              each has it under one id, because FTS5 reads only in one order
  *   listed, pass               the pass over its partition that last had a video; the newest pass
  *   bookmark                   how far it has the videos of each partition of the directory
  *   word                       nodes/api/search/words.h
@@ -73,8 +74,13 @@ static const char temporary_tables[] =
     " ON CONFLICT(kind, channel, number) DO UPDATE SET part = excluded.part, pass = excluded.pass" \
     " WHERE (part, pass) <> (excluded.part, excluded.pass)"
 
-const char *const search_text_tables[] = {"channel_text", "category_text", "broadcast_text",
-                                          "dated_text",   "clip_text",     NULL};
+const char *const search_text_tables[] = {"channel_text",
+                                          "category_text",
+                                          "broadcast_text",
+                                          "started_text",
+                                          "dated_text",
+                                          "clip_text",
+                                          NULL};
 
 #define CHANNEL_COLUMNS                                                                            \
     "title_words, name_words, category_words, alias_words, tag_words, about_words, scope"
@@ -128,16 +134,11 @@ const char *const search_text_tables[] = {"channel_text", "category_text", "broa
 #define CATEGORY_DISAPPEARS                                                                        \
     "INSERT INTO category_text(category_text, rowid, words)"                                       \
     " VALUES('delete', " CATEGORY_VALUES("old") ");"
-#define BROADCAST_ENTERS(text, id)                                                                 \
-    "INSERT INTO " text "(rowid, " BROADCAST_COLUMNS ")"                                           \
-    " VALUES(" BROADCAST_VALUES("new", id) ");"
-#define BROADCAST_LEAVES(text, id)                                                                 \
+#define BROADCAST_APPEARS(text, id)                                                                \
+    "INSERT INTO " text "(rowid, " BROADCAST_COLUMNS ") VALUES(" BROADCAST_VALUES("new", id) ");"
+#define BROADCAST_DISAPPEARS(text, id)                                                             \
     "INSERT INTO " text "(" text ", rowid, " BROADCAST_COLUMNS ")"                                 \
     " VALUES('delete', " BROADCAST_VALUES("old", id) ");"
-#define BROADCAST_APPEARS                                                                          \
-    BROADCAST_ENTERS("broadcast_text", "id") BROADCAST_ENTERS("dated_text", "dated_id")
-#define BROADCAST_DISAPPEARS                                                                       \
-    BROADCAST_LEAVES("broadcast_text", "id") BROADCAST_LEAVES("dated_text", "dated_id")
 #define CLIP_APPEARS                                                                               \
     "INSERT INTO clip_text(rowid, " CLIP_COLUMNS ") VALUES(" CLIP_VALUES("new") ");"
 #define CLIP_DISAPPEARS                                                                            \
@@ -148,23 +149,29 @@ const char *const search_text_tables[] = {"channel_text", "category_text", "broa
     "INSERT INTO " table "_text(rowid, " columns ") SELECT id, " columns " FROM " table            \
     " WHERE " condition " ORDER BY id"
 
+#define BROADCAST_TEXT(text, id)                                                                   \
+    "CREATE VIRTUAL TABLE " text " USING fts5(" BROADCAST_COLUMNS ", content = 'broadcast',"       \
+    " content_rowid = '" id "', " OPTIONS ")"
+#define INDEX_DATED(text, id, condition)                                                           \
+    "INSERT INTO " text "(rowid, " BROADCAST_COLUMNS ") SELECT " id ", " BROADCAST_COLUMNS         \
+    " FROM broadcast WHERE dated_id <> id AND " condition " ORDER BY " id
+
 static const char *const texts[] = {
+    BROADCAST_TEXT("broadcast_text", "id"),
+    BROADCAST_TEXT("started_text", "id"),
+    BROADCAST_TEXT("dated_text", "dated_id"),
+
     "CREATE VIRTUAL TABLE channel_text USING fts5(" CHANNEL_COLUMNS ", content = 'channel',"
     " content_rowid = 'id', " OPTIONS ");"
-    "CREATE VIRTUAL TABLE broadcast_text USING fts5(" BROADCAST_COLUMNS ", content = 'broadcast',"
-    " content_rowid = 'id', " OPTIONS ");"
-    "CREATE VIRTUAL TABLE dated_text USING fts5(" BROADCAST_COLUMNS ", content = 'broadcast',"
-    " content_rowid = 'dated_id', " OPTIONS ");"
     "CREATE VIRTUAL TABLE clip_text USING fts5(" CLIP_COLUMNS ", content = 'clip',"
     " content_rowid = 'id', " OPTIONS ");"
     "CREATE VIRTUAL TABLE category_text USING fts5(words, content = '', " OPTIONS ")",
 
     INDEX_ROWS("channel", CHANNEL_COLUMNS, "id < " PROTECTED),
-    INDEX_ROWS("broadcast", BROADCAST_COLUMNS, "id < " PROTECTED),
+    INDEX_ROWS("broadcast", BROADCAST_COLUMNS, "dated_id = id AND id < " PROTECTED),
+    INDEX_DATED("started_text", "id", "id < " PROTECTED),
+    INDEX_DATED("dated_text", "dated_id", "true"),
     INDEX_ROWS("clip", CLIP_COLUMNS, "true"),
-
-    "INSERT INTO dated_text(rowid, " BROADCAST_COLUMNS ")"
-    " SELECT dated_id, " BROADCAST_COLUMNS " FROM broadcast ORDER BY dated_id",
 
     "INSERT INTO category SELECT category_id, category_words, count(*), sum(id < " NOT_LIVE ")"
     " FROM channel WHERE category_id IS NOT NULL GROUP BY category_id;"
@@ -174,10 +181,12 @@ static const char *const texts[] = {
     LEARN_ALL("channel_text", "'title_words', 'name_words', 'category_words'"),
     /* Any viewer writes titles of clips, so they correct no typing mistakes. */
     LEARN_ALL("broadcast_text", "'title_words', 'category_words'"),
+    LEARN_ALL("started_text", "'title_words', 'category_words'"),
 
     /* Only now, so that their words are not learned. */
     INDEX_ROWS("channel", CHANNEL_COLUMNS, "id >= " PROTECTED),
-    INDEX_ROWS("broadcast", BROADCAST_COLUMNS, "id >= " PROTECTED),
+    INDEX_ROWS("broadcast", BROADCAST_COLUMNS, "dated_id = id AND id >= " PROTECTED),
+    INDEX_DATED("started_text", "id", "id >= " PROTECTED),
 };
 
 static const struct {
@@ -191,9 +200,16 @@ static const struct {
     {"category_removed", "DELETE ON category", CATEGORY_DISAPPEARS},
     {"category_moved", "UPDATE ON category WHEN (old.n_live = 0) <> (new.n_live = 0)",
      CATEGORY_DISAPPEARS CATEGORY_APPEARS},
-    {"broadcast_added", "INSERT ON broadcast", BROADCAST_APPEARS BROADCAST_LEARN("new", "1")},
-    {"broadcast_removed", "DELETE ON broadcast",
-     BROADCAST_DISAPPEARS BROADCAST_LEARN("old", "-1") COUNT_REMOVAL},
+    {"broadcast_added", "INSERT ON broadcast", BROADCAST_LEARN("new", "1")},
+    {"broadcast_removed", "DELETE ON broadcast", BROADCAST_LEARN("old", "-1") COUNT_REMOVAL},
+    {"undated_added", "INSERT ON broadcast WHEN new.dated_id = new.id",
+     BROADCAST_APPEARS("broadcast_text", "id")},
+    {"undated_removed", "DELETE ON broadcast WHEN old.dated_id = old.id",
+     BROADCAST_DISAPPEARS("broadcast_text", "id")},
+    {"dated_added", "INSERT ON broadcast WHEN new.dated_id <> new.id",
+     BROADCAST_APPEARS("started_text", "id") BROADCAST_APPEARS("dated_text", "dated_id")},
+    {"dated_removed", "DELETE ON broadcast WHEN old.dated_id <> old.id",
+     BROADCAST_DISAPPEARS("started_text", "id") BROADCAST_DISAPPEARS("dated_text", "dated_id")},
     {"clip_added", "INSERT ON clip", CLIP_APPEARS},
     {"clip_removed", "DELETE ON clip", CLIP_DISAPPEARS COUNT_REMOVAL},
 };
@@ -201,13 +217,18 @@ static const struct {
 #define CHANNEL_WORDS                                                                              \
     "channel.id, channel.id, channel.title_words, channel.name_words, channel.category_words,"     \
     " channel.alias_words, channel.tag_words, channel.about_words"
-#define MATCHING(table)                                                                            \
-    " WHERE " table " MATCH ?1 AND " table ".rowid > ?2 AND " table ".rowid <= ?3"                 \
-    " ORDER BY " table ".rowid"
+#define IN_RANGE(table)                                                                            \
+    " WHERE " table " MATCH ?1 AND " table ".rowid > ?2 AND " table ".rowid <= ?3"
+#define MATCHING(table) IN_RANGE(table) " ORDER BY " table ".rowid"
 /* These take the column of ids that gives the order. */
+#define BROADCASTS_IN(text, id, further_words)                                                     \
+    "SELECT " text ".rowid, b." id                                                                 \
+    ", b.title_words, b.channel_words, b.category_words" further_words " FROM " text               \
+    " JOIN broadcast b ON b." id " = " text ".rowid" IN_RANGE(text)
+/* SQLite merges the two tables as it reads them. */
 #define FIND_BROADCASTS(text, id, further_words)                                                   \
-    "SELECT b." id ", b." id ", b.title_words, b.channel_words, b.category_words" further_words    \
-    " FROM " text " JOIN broadcast b ON b." id " = " text ".rowid" MATCHING(text)
+    BROADCASTS_IN("broadcast_text", "id", further_words)                                           \
+    " UNION ALL " BROADCASTS_IN(text, id, further_words) " ORDER BY 1"
 #define DETAIL_WORDS ", b.chapter_words, b.about_words"
 #define ALL_BROADCASTS(id)                                                                         \
     "SELECT " id ", " id " FROM broadcast WHERE " id " > ?2 AND " id " <= ?3 ORDER BY " id
@@ -286,8 +307,8 @@ const char *const search_statements[SEARCH_STATEMENTS] = {
     [SEARCH_CATEGORY_READ] = "SELECT channel.category, category.n_live"
                              " FROM channel JOIN category ON category.id = channel.category_id"
                              " WHERE channel.id = ?1",
-    [SEARCH_BROADCASTS_FIND] = FIND_BROADCASTS("broadcast_text", "id", ""),
-    [SEARCH_DETAILS_FIND] = FIND_BROADCASTS("broadcast_text", "id", DETAIL_WORDS),
+    [SEARCH_BROADCASTS_FIND] = FIND_BROADCASTS("started_text", "id", ""),
+    [SEARCH_DETAILS_FIND] = FIND_BROADCASTS("started_text", "id", DETAIL_WORDS),
     [SEARCH_BROADCASTS_ALL] = ALL_BROADCASTS("id"),
     [SEARCH_BROADCAST_READ] = READ_BROADCAST("id"),
     [SEARCH_DATED_FIND] = FIND_BROADCASTS("dated_text", "dated_id", ""),

@@ -51,6 +51,13 @@ static void ask(struct search_index *index, bool must_be_right)
         require(rc != 0 || !must_be_right || json_equal(answer, right_answers[i]));
         json_decref(answer);
     }
+    struct search_query dated = {.text = "regatta", .limit = 10, .order = SEARCH_BY_DATE};
+    struct search_map map = {.list = SEARCH_BROADCASTS, .end_key = SEARCH_MAP_KEYS};
+    json_t *found = NULL, *mapped = NULL;
+    (void)search_index_query(index, &dated, &found, NULL);
+    (void)search_index_map(index, &map, &mapped, NULL);
+    json_decref(found);
+    json_decref(mapped);
     (void)search_index_names(index, &page, 10, &names, NULL);
     json_decref(names);
 }

@@ -46,6 +46,12 @@ static void put_rows(void)
                                             .description = "Knots",
                                             .chapters = "Start\nBowline\n"};
     assert_int_equal(search_index_broadcast(search, &hidden, NULL), 0);
+    const struct search_broadcast dated = {.channel = "tides",
+                                           .id = 3,
+                                           .title = "Regatta",
+                                           .started_ms = START_MS,
+                                           .date_ms = START_MS / 2};
+    assert_int_equal(search_index_broadcast(search, &dated, NULL), 0);
     put_broadcast("tides", 1, "The lantern harbour");
     assert_int_equal(search_index_clip(search, &clip, NULL), 0);
     complete();

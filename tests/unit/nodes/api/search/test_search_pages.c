@@ -217,9 +217,19 @@ static void own_date__decides_only_if_it_is_asked_for(void **state)
     assert_string_equal(titles_by("", SEARCH_BY_DATE), "Choir 1 Choir 2 Choir 3 Choir 4 ");
     assert_string_equal(titles_by("choir", SEARCH_BY_START), "Choir 3 Choir 4 Choir 2 Choir 1 ");
     assert_string_equal(titles_by("choir", SEARCH_BY_DATE), "Choir 3 Choir 1 Choir 2 Choir 4 ");
-    put_dated(4, FINDABLE_BY_ALL, START_MS + SECOND_MS);
+    put_dated(4, FINDABLE_BY_ALL, 0);
     assert_int_equal(search_index_remove_broadcast(search, "school", 2, NULL), 0);
     assert_string_equal(titles_by("choir", SEARCH_BY_DATE), "Choir 3 Choir 4 Choir 1 ");
+}
+
+static void later_date__moves_no_video_ahead(void **state)
+{
+    (void)state;
+    put_dated(1, FINDABLE_BY_ALL, START_MS + (INT64_C(3600) * SECOND_MS));
+    put_dated(2, FINDABLE_BY_ALL, 0);
+    complete();
+    assert_string_equal(titles_by("", SEARCH_BY_DATE), "Choir 2 Choir 1 ");
+    assert_string_equal(titles_by("choir", SEARCH_BY_DATE), "Choir 2 Choir 1 ");
 }
 
 static void archive_with_one_date__displaces_no_newer_video(void **state)
@@ -281,6 +291,7 @@ int main(void)
         TEST(protected_stream__gives_no_category_and_no_suggestion),
         TEST(newest_videos__are_merged_by_their_milliseconds),
         TEST(own_date__decides_only_if_it_is_asked_for),
+        TEST(later_date__moves_no_video_ahead),
         TEST(archive_with_one_date__displaces_no_newer_video),
         TEST(map__has_each_public_video_in_one_range),
     };
