@@ -4,7 +4,7 @@
  * Without a parameter it is an index of files. Each file has one range of the search index's keys
  * (search_index_map). File 1 has all keys, 2 and 3 have the halves, 4 to 7 the quarters, and so on.
  * The index names one such level for each kind. So a request never reads more than its own rows,
- * and a file's URL stays valid while the site grows. */
+ * and a file's URL stays valid until the site is several times as large. */
 #include <inttypes.h>
 
 #include "nodes/api/search/search.h"
@@ -15,7 +15,7 @@
 #include "nodes/site/markup.h"
 
 #define FILE_URLS      500 /* at most, on average */
-#define FILE_URLS_MAX  5000
+#define FILE_URLS_MAX  2000
 #define LEVEL_MAX      14 /* an index may name 50,000 files */
 #define FILE_LAST      ((2 << LEVEL_MAX) - 1)
 #define BYTES_MAX      (32U << 20)
@@ -153,11 +153,9 @@ static void put_video(struct sitemap *s, const json_t *video)
 /* The index follows the audiences only a little later, so each row is checked. */
 static void put_items(struct sitemap *s, enum search_list list, json_t *items)
 {
-    const struct search_rights of_anybody = {0};
-    const struct search_note of_public_row = {0};
     for (size_t i = 0; i < json_array_size(items) && api_yield(s->req); i++) {
         json_t *item = json_array_get(items, i);
-        if (!search_admit_row(s->req, &of_anybody, list, &of_public_row, item)) {
+        if (!search_admit_public_row(s->req, list, item)) {
             continue;
         }
         if (list == SEARCH_CHANNELS) {
@@ -182,29 +180,33 @@ static struct search_map range_of(enum search_list list, uint64_t file)
     return (struct search_map){.list = list, .key = first, .end_key = first + n_keys};
 }
 
-static void put_range(struct sitemap *s, enum search_list list, uint64_t file)
+/* The file of a much smaller site is refused, and not shortened. False: the request is answered. */
+static bool fits_file(struct api_request *req, struct search_map range)
+{
+    range.only_counts = true;
+    while (!range.has_ended && range.n_read <= FILE_URLS_MAX) {
+        if (search_ask_map(req, &range) == NULL) {
+            return false;
+        }
+    }
+    return api_check(req, range.n_read <= FILE_URLS_MAX ? 0 : WEIR_ENOTFOUND, "file");
+}
+
+static void put_file(struct sitemap *s, enum search_list list, uint64_t file)
 {
     struct search_map map = range_of(list, file);
+    if (!fits_file(s->req, map)) {
+        return;
+    }
+    bytes_printf(&s->out, XML_BEGIN "<urlset" NAMESPACE OF_VIDEOS ">\n");
     if (list == SEARCH_CHANNELS && map.key == 0) {
         put_channel(s, ""); /* the home screen */
     }
-    while (!map.has_ended && map.n_read < FILE_URLS_MAX && !s->req->answered) {
+    while (!map.has_ended && !s->req->answered) {
         json_t *items = search_ask_map(s->req, &map);
         if (items != NULL) {
             put_items(s, list, items);
         }
-    }
-}
-
-/* 0: none of that kind. */
-static void put_file(struct sitemap *s, uint64_t channels, uint64_t videos)
-{
-    bytes_printf(&s->out, XML_BEGIN "<urlset" NAMESPACE OF_VIDEOS ">\n");
-    if (channels != 0) {
-        put_range(s, SEARCH_CHANNELS, channels);
-    }
-    if (videos != 0) {
-        put_range(s, SEARCH_BROADCASTS, videos);
     }
     bytes_printf(&s->out, "</urlset>\n");
 }
@@ -223,7 +225,8 @@ static void respond(struct sitemap *s)
     }
     const struct http_entity entity = {.body = body,
                                        .content_type = "application/xml; charset=utf-8",
-                                       .headers = "Cache-Control: no-cache\r\n" HTTP_OPEN};
+                                       .headers = "Cache-Control: no-cache\r\n" HTTP_OPEN,
+                                       .compress = true};
     http_respond_entity(ex, &entity);
 }
 
@@ -240,10 +243,12 @@ static void get_sitemap(struct api_request *req)
         return;
     }
     bytes_init(&s.out, BYTES_MAX);
-    if (channels == 0 && videos == 0) {
-        put_index(&s);
+    if (videos != 0) {
+        put_file(&s, SEARCH_BROADCASTS, videos);
+    } else if (channels != 0) {
+        put_file(&s, SEARCH_CHANNELS, channels);
     } else {
-        put_file(&s, channels, videos);
+        put_index(&s);
     }
     if (!req->answered && has_all_partitions(req) &&
         api_check(req, bytes_error(&s.out), "sitemap")) {

@@ -219,18 +219,29 @@ static bool shows_video(const struct api_request *req, const struct search_right
            watch_broadcast_is_public(req->views, channel, node_id_parse(broadcast), started_ms);
 }
 
+static bool shows_row(struct api_request *req, const struct search_rights *rights,
+                      enum search_list list, const struct search_note *note, json_t *row)
+{
+    const char *channel = search_row_channel(list, row);
+    return list == SEARCH_CHANNELS ? admit_channel(req, rights, channel, note, row)
+                                   : shows_video(req, rights, channel, note, row);
+}
+
+bool search_admit_public_row(struct api_request *req, enum search_list list, json_t *row)
+{
+    return shows_row(req, &(struct search_rights){0}, list, &(struct search_note){0}, row);
+}
+
 bool search_admit_row(struct api_request *req, const struct search_rights *rights,
                       enum search_list list, const struct search_note *note, json_t *row)
 {
     if (list == SEARCH_CATEGORIES) {
         return true;
     }
-    const char *channel = search_row_channel(list, row);
-    bool is_shown = list == SEARCH_CHANNELS ? admit_channel(req, rights, channel, note, row)
-                                            : shows_video(req, rights, channel, note, row);
-    if (!is_shown) {
+    if (!shows_row(req, rights, list, note, row)) {
         return false;
     }
+    const char *channel = search_row_channel(list, row);
     json_t *whole = channel_byline_add(req->views, channel, json_incref(row));
     const int rc = whole != NULL ? 0 : WEIR_ENOMEM;
     json_decref(whole);

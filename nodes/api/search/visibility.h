@@ -23,6 +23,8 @@ bool search_ask_rights(struct api_request *req, const struct search_query *query
  * fields. */
 bool search_admit_row(struct api_request *req, const struct search_rights *rights,
                       enum search_list list, const struct search_note *note, json_t *row);
+/* The same for a public row that needs no byline. */
+bool search_admit_public_row(struct api_request *req, enum search_list list, json_t *row);
 /* True: the homes were asked about the channel, and the reader sees nothing of it. */
 bool search_refuses_channel(const struct search_rights *rights, const char *channel);
 /* Adds the channel's audiences that have refused the reader. */

@@ -12,7 +12,7 @@ weir_test(search_away SOURCES test_search_away.c
   LIBS -Wl,--wrap=homes_route,--wrap=homes_front,--wrap=homes_rules_known,--wrap=home_is_forwarded
     -Wl,--wrap=api_take_exchange,--wrap=home_forward_to_other)
 set(failing_wraps -Wl,--wrap=pthread_create,--wrap=realloc,--wrap=channel_shown_name)
-foreach(name search search_resume)
+foreach(name search search_resume sitemap)
   weir_test(${name}
     SOURCES test_${name}.c served.c failing.c ../../../views/lifecycle/lifecycle_feed.c
     DEPS nodes/api nodes/shared nodes/homes views net store media clients/log proto log config base

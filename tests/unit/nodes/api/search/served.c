@@ -5,6 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -45,6 +46,14 @@ static void on_answer(void *data, int status, struct http_body *body)
     a->had_failure = failing_allocation_end();
     a->status = status;
     a->json = body == NULL ? NULL : json_loadb((const char *)body->data, body->len, 0, NULL);
+    a->text = body == NULL ? NULL : strndup((const char *)body->data, body->len);
+}
+
+static void answer_clear(void)
+{
+    json_decref(answer.json);
+    free(answer.text);
+    answer = (struct answer){0};
 }
 
 void get_start(const char *path)
@@ -56,8 +65,7 @@ void get_start(const char *path)
                                               .path = path,
                                               .timeout_ms = 60000,
                                               .response_max = 1u << 20};
-    json_decref(answer.json);
-    answer = (struct answer){0};
+    answer_clear();
     assert_int_equal(http_call(node.http_client, &options, on_answer, &answer, &call, NULL), 0);
 }
 
@@ -144,8 +152,7 @@ int setup(void **state)
 int teardown(void **state)
 {
     (void)state;
-    json_decref(answer.json);
-    answer.json = NULL;
+    answer_clear();
     failing_shown_name(NULL);
     stop_node();
     feed_close(&f);

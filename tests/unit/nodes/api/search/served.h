@@ -12,6 +12,7 @@ struct answer {
     bool done, had_failure;
     int status;
     json_t *json;
+    char *text;
 };
 extern uv_loop_t loop;
 extern struct node node;
