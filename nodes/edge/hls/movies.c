@@ -1,5 +1,8 @@
 /* Posters of recordings and clips, and MP4 indexes of clips. A worker makes one at its first
- * request; it stays in memory only. A converted clip has its video behind the index. */
+ * request; it stays in memory only. A converted clip has its video behind the index.
+ *
+ * Crawlers ask for the posters of all recordings, and link previews give up within seconds. So those
+ * have their own worker and memory, and the small thumbnail replaces one that can't be had. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,9 +15,13 @@
 #include "nodes/services/video/movie.h"
 #include "views/recording/details.h"
 
-#define WORKERS     2
-#define WAITERS_MAX 1024
-#define NAME_BYTES  96
+#define CLIP_WORKERS       2
+#define WORKERS            (CLIP_WORKERS + 1) /* the last one is for recordings */
+#define WAITERS_MAX        1024
+#define POSTER_WAITERS_MAX 16
+#define FAILURE_NS         (UINT64_C(300) * 1000000000) /* until a poster is tried again */
+#define FAILED             "failed"                     /* the state of such a poster */
+#define NAME_BYTES         96
 
 struct waiter {
     struct list link;
@@ -28,9 +35,9 @@ struct waiter {
 
 struct edge_movies {
     struct edge *edge;
-    struct lru kept, converted;
+    struct lru kept, converted, posters;
     struct list waiters;
-    unsigned n_waiters;
+    unsigned n_waiters, n_for_posters;
     struct env_defer defer;
     struct worker_time times;
     struct job {
@@ -43,10 +50,49 @@ struct edge_movies {
 };
 
 /* The caller gets a reference; NULL: it is not in memory. */
-static struct http_body *find_kept(struct edge_movies *all, const char *name)
+static struct http_body *find_kept(struct edge_movies *all, const struct waiter *w)
 {
+    const char *name = w->name;
+    if (w->path.target == EDGE_POSTER) {
+        return edge_kept_find(&all->posters, name, "");
+    }
     struct http_body *file = edge_kept_find(&all->converted, name, "");
     return file != NULL ? file : edge_kept_find(&all->kept, name, "");
+}
+
+/* Of a failure, it keeps the time for the next try. */
+static void keep_poster(struct edge_movies *all, const char *name, struct http_body *poster)
+{
+    if (poster != NULL) {
+        edge_kept_add(&all->posters, name, "", poster);
+        return;
+    }
+    const uint64_t retry_ns = env_now_ns(all->edge->node->env) + FAILURE_NS;
+    struct http_body *failure = http_body_copy(&retry_ns, sizeof(retry_ns));
+    if (failure != NULL) {
+        edge_kept_add(&all->posters, name, FAILED, failure);
+    }
+    http_body_unref(failure);
+}
+
+static bool has_failed_lately(struct edge_movies *all, const char *name)
+{
+    uint64_t retry_ns = 0;
+    struct http_body *failure = edge_kept_find(&all->posters, name, FAILED);
+    if (failure != NULL) {
+        memcpy(&retry_ns, failure->data, sizeof(retry_ns));
+    }
+    http_body_unref(failure);
+    return env_now_ns(all->edge->node->env) < retry_ns;
+}
+
+static bool may_wait(struct edge_movies *all, const struct waiter *w)
+{
+    if (w->path.target != EDGE_POSTER) {
+        return all->n_waiters - all->n_for_posters <= WAITERS_MAX;
+    }
+    return all->n_for_posters <= POSTER_WAITERS_MAX && !has_failed_lately(all, w->name) &&
+           edge_is_demand(all->edge, w->ex, &w->path);
 }
 
 /* Moves the index in front of the converted video. NULL: that has failed. */
@@ -124,6 +170,7 @@ static void on_gone(void *data, struct http_exchange *ex)
     struct waiter *w = data;
     (void)ex;
     w->all->n_waiters--;
+    w->all->n_for_posters -= w->path.target == EDGE_POSTER;
     list_remove(&w->link);
     free(w);
 }
@@ -152,11 +199,14 @@ static void answer(struct waiter *waiter, int status, struct http_body *body)
 static void on_made(void *data, int status, const struct movie_result *made);
 
 /* A free job, unless one makes this already. */
-static struct job *job_for(struct edge_movies *all, const char *name)
+static struct job *job_for(struct edge_movies *all, const struct waiter *w)
 {
-    struct job *free_job = NULL;
-    for (struct job *j = all->jobs; j < all->jobs + WORKERS; j++) {
-        if (j->movie != NULL && strcmp(j->name, name) == 0) {
+    struct job *free_job = NULL, *of_posters = &all->jobs[CLIP_WORKERS];
+    if (w->path.target == EDGE_POSTER) {
+        return of_posters->movie == NULL ? of_posters : NULL;
+    }
+    for (struct job *j = all->jobs; j < of_posters; j++) {
+        if (j->movie != NULL && strcmp(j->name, w->name) == 0) {
             return NULL;
         }
         free_job = j->movie == NULL ? j : free_job;
@@ -172,7 +222,7 @@ static struct waiter *next_waiter(struct edge_movies *all, uint64_t now_ns)
     LIST_FOREACH(it, &all->waiters)
     {
         struct waiter *w = list_entry(it, struct waiter, link);
-        if (job_for(all, w->name) == NULL) {
+        if (job_for(all, w) == NULL) {
             continue;
         }
         uint64_t used_ns = worker_time_used_ns(&all->times, w->account.name, now_ns);
@@ -190,7 +240,7 @@ static void start_jobs(struct env_defer *defer)
     const uint64_t now_ns = env_now_ns(all->edge->node->env);
     struct movie_options options;
     for (struct waiter *w; (w = next_waiter(all, now_ns)) != NULL;) {
-        struct job *j = job_for(all, w->name);
+        struct job *j = job_for(all, w);
         int rc = describe(w, &options);
         options.cb = on_made;
         options.data = j;
@@ -215,7 +265,10 @@ static void on_made(void *data, int status, const struct movie_result *made)
     worker_time_charge(&all->times, j->account.name, j->started_ns,
                        env_now_ns(all->edge->node->env));
     struct http_body *body = NULL;
-    if (status == 0 && made->video_bytes == 0) {
+    if (j == &all->jobs[CLIP_WORKERS]) {
+        body = status == 0 ? http_body_ref(made->body) : NULL;
+        keep_poster(all, j->name, body);
+    } else if (status == 0 && made->video_bytes == 0) {
         body = http_body_ref(made->body);
         edge_kept_add(&all->kept, j->name, "", body);
     } else if (status == 0 && (body = file_of(made)) != NULL) {
@@ -249,9 +302,10 @@ void edge_movie(struct edge *e, struct http_exchange *ex, const struct edge_path
     *w = (struct waiter){.all = all, .ex = ex, .path = *path};
     list_push_back(&all->waiters, &w->link);
     all->n_waiters++;
+    all->n_for_posters += path->target == EDGE_POSTER;
     int rc = describe(w, &options);
-    struct http_body *kept = rc == 0 ? find_kept(all, w->name) : NULL;
-    if (rc != 0 || kept != NULL || all->n_waiters > WAITERS_MAX) {
+    struct http_body *kept = rc == 0 ? find_kept(all, w) : NULL;
+    if (rc != 0 || kept != NULL || !may_wait(all, w)) {
         answer(w, rc == 0 && kept == NULL ? WEIR_EBUSY : rc, kept);
         http_body_unref(kept);
         return;
@@ -273,6 +327,7 @@ int edge_movies_new(struct edge *e, struct edge_movies **ret_movies)
     worker_time_init(&all->times);
     edge_kept_init(&all->kept);
     edge_kept_init_videos(&all->converted);
+    edge_kept_init_posters(&all->posters);
     return 0;
 }
 
@@ -288,6 +343,7 @@ void edge_movies_free(struct edge_movies *all)
         movie_cancel(all->jobs[i].movie);
     }
     lru_clear(&all->converted);
+    lru_clear(&all->posters);
     env_defer_cancel(&all->defer);
     lru_clear(&all->kept);
     worker_time_close(&all->times);

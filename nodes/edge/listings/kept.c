@@ -10,6 +10,8 @@
 #define RESPONSE_BYTES_MAX 262144
 #define VIDEOS_BYTES_MAX   (128U << 20)
 #define SEGMENTS_BYTES_MAX (64U << 20)
+#define POSTERS_MAX        4096
+#define POSTERS_BYTES_MAX  (32U << 20)
 
 struct entry {
     struct lru_entry cached;
@@ -28,6 +30,7 @@ static void release(struct lru *lru, void *element)
 
 LRU_KIND(responses, "rendered_responses", .release = release);
 LRU_KIND(videos, "converted_clips", .release = release);
+LRU_KIND(posters, "posters", .release = release);
 LRU_KIND(segments, "repacked_segments", .release = release);
 
 void edge_kept_init(struct lru *kept)
@@ -38,6 +41,11 @@ void edge_kept_init(struct lru *kept)
 void edge_kept_init_videos(struct lru *kept)
 {
     lru_init(kept, &videos, LRU_UNLIMITED, memory_fit(VIDEOS_BYTES_MAX));
+}
+
+void edge_kept_init_posters(struct lru *kept)
+{
+    lru_init(kept, &posters, POSTERS_MAX, memory_fit(POSTERS_BYTES_MAX));
 }
 
 void edge_kept_init_segments(struct lru *kept)

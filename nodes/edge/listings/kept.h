@@ -12,6 +12,8 @@
 void edge_kept_init(struct lru *kept);
 /* For whole video files. The newest one is kept even if it exceeds the limit. */
 void edge_kept_init_videos(struct lru *kept);
+/* For the large posters of recordings. */
+void edge_kept_init_posters(struct lru *kept);
 /* For repacked segments. */
 void edge_kept_init_segments(struct lru *kept);
 /* A new reference; NULL: there is none for this state. */

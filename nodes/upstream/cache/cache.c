@@ -261,11 +261,16 @@ static bool is_recorded_playlist(const struct cache_object *object)
            cache_object_is(object, EDGE_CLIP_MASTER) || cache_object_is(object, EDGE_CLIP_PLAYLIST);
 }
 
+static bool is_recorded_thumbnail(const struct cache_object *object)
+{
+    return cache_object_is(object, EDGE_VOD_THUMB) || cache_object_is(object, EDGE_POSTER);
+}
+
 /* Requests for these can cause encoding. */
 static bool is_on_demand(const struct cache_object *object)
 {
     return is_live_on_demand(object) || is_recorded_playlist(object) ||
-           cache_object_is(object, EDGE_VOD_THUMB);
+           is_recorded_thumbnail(object);
 }
 
 /* A viewer with a ticket is checked however old the mark is. Else one who reloads rarely would
@@ -485,7 +490,7 @@ static void drop_channel(struct cache *cache, struct cache_channel *channel, str
 
 static bool is_of_file(const struct cache_object *object)
 {
-    return object->kind == CACHE_FILE || cache_object_is(object, EDGE_VOD_THUMB) ||
+    return object->kind == CACHE_FILE || is_recorded_thumbnail(object) ||
            (object->kind == CACHE_VIDEO && object->path.target == EDGE_SEGMENT &&
             rendition_language(object->path.rendition) != NULL);
 }

@@ -26,6 +26,7 @@ int64_t from_parent_lifetime_max_s(const struct cache_object *object, int status
         return object->reload.has_msn ? RELOAD_S : LIVE_S;
     case EDGE_THUMB:
     case EDGE_VOD_THUMB:
+    case EDGE_POSTER:
         return THUMBNAIL_S;
     default:
         return SHORTEST_S;

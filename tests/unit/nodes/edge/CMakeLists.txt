@@ -21,6 +21,8 @@ target_link_options(test_edge_priority PRIVATE
   -Wl,--wrap=store_get_start,--wrap=store_put_start,--wrap=store_request_cancel)
 edge_test(edge_renditions hls/test_renditions.c)
 edge_test(edge_seams hls/test_seams.c)
+edge_test(edge_posters hls/test_posters.c)
+target_link_options(test_edge_posters PRIVATE -Wl,--wrap=movie_start,--wrap=movie_cancel)
 edge_test(edge_bitrates hls/test_bitrates.c)
 edge_test(edge_published hls/test_published.c)
 target_link_options(test_edge_published PRIVATE -Wl,--wrap=published_live,--wrap=published_is_known

@@ -381,6 +381,17 @@ static void protected__fetch_tells_whether_its_viewer_is_admitted(void **state)
     answer_protected(request("GET", RELOAD(8, 1), KEEPS, NULL), RELOAD(8, 1), false);
 }
 
+static void protected__poster_of_a_stranger_is_marked(void **state)
+{
+    static const char poster[] = "/hls/river/00000000000000b2/poster.jpg";
+    (void)state;
+    answer_protected(get("/hls/~good/river/source.m3u8"), PLAIN, true);
+    struct viewer *stranger = get(poster);
+    assert_non_null(http_header(await_asked(poster)->ex, RIGHTS_UNCHECKED_HEADER));
+    reply(poster, 200, IMMUTABLE, "picture");
+    expect(stranger, 200, "picture");
+}
+
 static void protected__broadcast_leaves_public_thumbnails_cached(void **state)
 {
     static const char thumbnail[] = "/hls/river/00000000000000b2/thumb.jpg";
@@ -490,6 +501,7 @@ int run_live_tests(void)
         HOPS_TEST(protected__segment_of_parts_needs_a_ticket_or_a_trusted_child),
         HOPS_TEST(protected__answer_waits_for_the_verdict),
         HOPS_TEST(protected__fetch_tells_whether_its_viewer_is_admitted),
+        HOPS_TEST(protected__poster_of_a_stranger_is_marked),
         HOPS_TEST(protected__broadcast_leaves_public_thumbnails_cached),
         HOPS_TEST(segment__is_fetched_when_a_part_is_missing),
         HOPS_TEST(segment__is_not_made_of_parts_from_before_a_purge),
