@@ -405,7 +405,7 @@ static const struct endpoint endpoints[] = {
                "how to embed the channel, video, clip, collection or event at that URL; format "
                "`json` or `xml`",
                .cache_by = "format maxheight maxwidth url"),
-    PUBLIC_GET("/NAME/feed.atom", AT_HOME, CACHED_PAGE, edge_feed, TAKES(VIDEO_ORDER_FIELD),
+    PUBLIC_GET("/NAME/feed.atom", AT_HOME, CACHED_PAGE, edge_feed, TAKES(OPTIONAL("order", STRING)),
                "application/atom+xml", "broadcasts of a channel as an Atom feed",
                .cache_by = "order"),
     PUBLIC_GET(SITE_CLOCK_PATH, AT_ANY, UNCACHED, serve_time, NULL, "Clock",

@@ -11,6 +11,7 @@ import { importVideo } from '../e2e/videos/archive.mjs';
 
 const YT_DLP = join(top, 'build/yt-dlp/bin/yt-dlp');
 const SECONDS = 12;
+const FPS = 10; // of PICTURE
 const DETAILS = {
   title: 'Canoes & "kayaks", 第3回',
   description: 'How we bent the <ribs>.\nIn Köln.',
@@ -37,7 +38,7 @@ async function download(id) {
   return join(cluster.dir, id);
 }
 
-test('it gets the video with its title, date, description, chapters and thumbnail', async () => {
+test('it gets the video with its title, date, description, chapters and thumbnail', async (t) => {
   const files = await download(await importVideo(club, film, DETAILS));
   const info = JSON.parse(readFileSync(`${files}.info.json`));
   assert.deepEqual(
@@ -52,10 +53,14 @@ test('it gets the video with its title, date, description, chapters and thumbnai
     ],
   );
   assert.ok(existsSync(`${files}.jpg`));
-  const words = '-v error -of json -show_entries format=duration:stream=codec_type'.split(' ');
+  const entries = 'format=duration:stream=codec_type,nb_read_frames';
+  const words = `-v error -of json -count_frames -show_entries ${entries}`.split(' ');
   const { streams, format } = JSON.parse((await run('ffprobe', [...words, `${files}.mp4`])).stdout);
   assert.deepEqual(streams.map((stream) => stream.codec_type).sort(), ['audio', 'video']);
   assert.ok(Math.abs(format.duration - SECONDS) < 0.5, format.duration);
+  const frames = Number(streams.find((stream) => stream.codec_type === 'video').nb_read_frames);
+  t.diagnostic(`yt-dlp ${info._version.version} has downloaded ${frames} frames`);
+  assert.equal(frames, SECONDS * FPS);
 });
 
 test('it gets no draft', async () => {

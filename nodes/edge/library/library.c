@@ -26,7 +26,8 @@ struct cached_channel {
     struct lru_entry entry;
     struct library *library;
     struct video_index index;
-    uint64_t resets; /* of the views that it was read from */
+    enum video_depth depth; /* to which it is kept current */
+    uint64_t resets;        /* of the views that it was read from */
     struct work work;
     struct list waiters;
 };
@@ -204,7 +205,7 @@ static void update_size(struct cached_channel *c)
 static void on_slice(struct work *work)
 {
     struct cached_channel *c = work->data;
-    while (!video_index_is_current(&c->index, FOR_SEARCH)) {
+    while (!video_index_is_current(&c->index, c->depth)) {
         if (video_index_step(&c->index) != 0) {
             lru_drop(&c->library->channels, &c->entry);
             return;
@@ -218,7 +219,7 @@ static void on_slice(struct work *work)
     if (w != NULL) {
         serve_waiter(w);
     }
-    if (has_waiters(c) || !video_index_is_current(&c->index, FOR_SEARCH)) {
+    if (has_waiters(c) || !video_index_is_current(&c->index, c->depth)) {
         work_start(work, 0, on_slice);
     }
 }
@@ -249,6 +250,9 @@ static int read_at_once(struct cached_channel *c, enum video_depth depth)
     const uint64_t resets =
         views_resets(views, VIEW_LIFECYCLE) + views_resets(views, VIEW_ACCOUNTS);
     int rc = 0;
+    if (depth == FOR_SEARCH) {
+        c->depth = FOR_SEARCH;
+    }
     if (resets != c->resets) {
         c->resets = resets;
         video_index_clear(&c->index);
@@ -258,10 +262,18 @@ static int read_at_once(struct cached_channel *c, enum video_depth depth)
         rc = video_index_step(&c->index);
     }
     update_size(c);
-    if (rc == 0 && !video_index_is_current(&c->index, FOR_SEARCH)) {
+    if (rc == 0 && !video_index_is_current(&c->index, c->depth)) {
         work_start(&c->work, 0, on_slice);
     }
     return rc;
+}
+
+void library_expect_search(struct library *library, const char *channel)
+{
+    struct cached_channel *c = channel_get(library, channel);
+    if (c != NULL) {
+        c->depth = FOR_SEARCH;
+    }
 }
 
 const struct video_index *library_index_at_once(struct library *library, const char *channel)
@@ -415,9 +427,9 @@ static void note(struct library *library, const char *channel, const struct view
     if (c == NULL) {
         return;
     }
-    const bool was_current = video_index_is_current(&c->index, FOR_SEARCH);
+    const bool was_current = video_index_is_current(&c->index, c->depth);
     apply(&c->index, event);
-    if (was_current && !video_index_is_current(&c->index, FOR_SEARCH)) {
+    if (was_current && !video_index_is_current(&c->index, c->depth)) {
         work_start(&c->work, 0, on_slice);
     }
 }

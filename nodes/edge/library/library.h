@@ -12,8 +12,6 @@
 #define LIBRARY_WAITERS_MAX 4096
 #define LIBRARY_READERS_MAX 128 /* of those, for passages; each keeps all its hits */
 
-#define VIDEO_ORDER_FIELD OPTIONAL("order", STRING, ONE_OF("started", "date"))
-
 struct library;
 /* WEIR_ENOMEM. */
 int library_new(const struct node *node, struct library **ret_library);
@@ -25,6 +23,8 @@ const struct video_index *library_index(struct library *library, const struct en
 /* The same without descriptions, for a response that can't wait. NULL: it is still being read, or
  * has failed. */
 const struct video_index *library_index_at_once(struct library *library, const char *channel);
+/* From the next of those calls on, it also reads the descriptions, in the background. */
+void library_expect_search(struct library *library, const char *channel);
 
 /* Searches the chapters and captions of the channel NAME for `q`. Then it calls `serve`, unless the
  * request has ended. That borrows `found`, which is empty if the index can't be asked. It returns

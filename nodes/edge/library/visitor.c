@@ -17,6 +17,7 @@ bool visitor_open(const struct endpoint_call *call, struct visitor *ret)
     ret->has_paywall = list_reader_has_paywall(&ret->reader);
     ret->has_reused_name = accounts_user(e->node->views, name, &user) == 0 && user.reused;
     ret->guest_hash = library_guest_hash(name);
+    library_expect_search(e->library, call->name);
     ret->index = library_index(e->library, call);
     return ret->index != NULL;
 }

@@ -279,7 +279,8 @@ static void get_thumbnail(const struct endpoint_call *call)
 
 const struct endpoint edge_offer_endpoints[] = {
     PUBLIC_GET("/api/channels/NAME/offer", AT_HOME, CACHED_PAGE, get_offer,
-               TAKES(OPTIONAL("broadcast", STRING), OPTIONAL("clip", STRING), VIDEO_ORDER_FIELD),
+               TAKES(OPTIONAL("broadcast", STRING), OPTIONAL("clip", STRING),
+                     OPTIONAL("order", STRING, ONE_OF("started", "date"))),
                "ChannelOffer",
                "tiers and prices, and the tier that admits to a clip, a broadcast or `live`",
                .cache_by = "broadcast clip order", .guard = GUARD_BUYERS, .takes_video_link = true),

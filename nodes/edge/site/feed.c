@@ -12,6 +12,7 @@
 #include "nodes/edge/library/ranking.h"
 #include "nodes/edge/library/visitor.h"
 #include "nodes/edge/listings/kept.h"
+#include "nodes/edge/site/newest.h"
 #include "nodes/edge/site/page.h"
 #include "nodes/services/forwarding/site_url.h"
 #include "nodes/services/video/thumbnail.h"
@@ -127,11 +128,6 @@ static void put_entry(struct feed *f, const struct lifecycle_broadcast *b, int64
     f->n++;
 }
 
-static int64_t time_ms_of(const struct feed *f, const struct library_video *v)
-{
-    return f->is_by_date || v->is_imported ? v->date_ms : v->started_ms;
-}
-
 static int put_entries(struct feed *f, struct visitor *anybody)
 {
     const struct video_index *index = anybody->index;
@@ -145,12 +141,13 @@ static int put_entries(struct feed *f, struct visitor *anybody)
     {
         const struct library_video *v = list_entry(it, struct video_entry, in_all)->video;
         if (visitor_access(anybody, v) == VIDEO_OPEN) {
-            ranking_add(&ranking, (struct ranked){-time_ms_of(f, v), "", -v->start_offset, v});
+            const int64_t time_ms = edge_newest_time_ms(v, f->is_by_date);
+            ranking_add(&ranking, (struct ranked){-time_ms, "", -v->start_offset, v});
         }
     }
     for (size_t i = 0; i < ranking.n; i++) {
         const struct library_video *v = ranking.page[i].video;
-        const int64_t time_ms = time_ms_of(f, v);
+        const int64_t time_ms = edge_newest_time_ms(v, f->is_by_date);
         struct lifecycle_broadcast b;
         const int rc = lifecycle_broadcast(index->views, index->channel, v->id, &b);
         if (rc != 0) {

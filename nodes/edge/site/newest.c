@@ -15,6 +15,11 @@ struct newest {
     uint64_t ids[EDGE_NEWEST_MAX];
 };
 
+int64_t edge_newest_time_ms(const struct library_video *video, bool is_by_date)
+{
+    return is_by_date || video->is_imported ? video->date_ms : video->started_ms;
+}
+
 static bool is_offline_channel(struct views *views, const struct edge_address *a)
 {
     struct account_channel channel;
@@ -36,18 +41,19 @@ bool edge_newest_await(const struct endpoint_call *call, const struct edge_addre
     return library_index(e->library, &of_channel) != NULL;
 }
 
-static void pick_by_date(const struct node *node, const struct video_index *index,
-                         struct newest *newest)
+static void pick_from_index(const struct edge_subject *s, const struct video_index *index,
+                            struct newest *newest)
 {
     struct visitor anybody;
     struct ranking ranking;
-    visitor_init_anybody(node, index, &anybody);
+    visitor_init_anybody(s->edge->node, index, &anybody);
     (void)ranking_init(&ranking, EDGE_NEWEST_MAX, NULL);
     LIST_FOREACH(it, &index->all)
     {
         const struct library_video *v = list_entry(it, struct video_entry, in_all)->video;
         if (visitor_access(&anybody, v) == VIDEO_OPEN) {
-            ranking_add(&ranking, (struct ranked){-v->date_ms, "", -v->start_offset, v});
+            const int64_t time_ms = edge_newest_time_ms(v, !s->is_for_program);
+            ranking_add(&ranking, (struct ranked){-time_ms, "", -v->start_offset, v});
         }
     }
     for (size_t i = 0; i < ranking.n; i++) {
@@ -68,13 +74,14 @@ static int pick_by_start(void *data, const struct lifecycle_broadcast *b)
     return newest->n == EDGE_NEWEST_MAX || ++newest->n_read == READ_MAX;
 }
 
-bool edge_newest_walk(const struct edge *e, const char *channel, lifecycle_broadcast_cb cb,
-                      void *data)
+bool edge_newest_walk(const struct edge_subject *s, lifecycle_broadcast_cb cb, void *data)
 {
+    const struct edge *e = s->edge;
+    const char *channel = s->address->channel;
     struct newest newest = {.views = e->node->views, .channel = channel};
     const struct video_index *index = library_index_at_once(e->library, channel);
     if (index != NULL) {
-        pick_by_date(e->node, index, &newest);
+        pick_from_index(s, index, &newest);
     } else {
         (void)lifecycle_broadcasts(newest.views, channel, pick_by_start, &newest);
     }

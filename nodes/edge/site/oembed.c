@@ -174,6 +174,7 @@ void edge_api_oembed(const struct endpoint_call *call)
         return;
     }
     edge_subject_read(e, &address, site, &subject);
+    subject.is_for_program = true;
     if (subject.is_protected) {
         edge_error(ex, 401, "this channel is not public\n");
         return;

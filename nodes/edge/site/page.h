@@ -48,6 +48,7 @@ struct edge_subject {
     int status;                           /* 200 or 404 */
     bool is_protected;                    /* so it is not known */
     bool hides_live;                      /* the live audience is not public */
+    bool is_for_program;                  /* set by the caller; see edge_newest_time_ms */
     bool known;                           /* the members below are filled */
     struct account_channel channel;       /* of EDGE_CHANNEL, with the next three */
     char author[SHOWN_NAME_LABEL_SIZE];   /* the channel's own name, or its owner's */

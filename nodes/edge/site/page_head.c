@@ -381,7 +381,7 @@ static void put_channel_body(const struct edge_subject *s, struct bytes *out)
         bytes_printf(out, "<p><a href=\"/hls/%s/master.m3u8\">Playlist for other players</a></p>\n",
                      a->channel);
     }
-    (void)edge_newest_walk(s->edge, a->channel, put_past, &past);
+    (void)edge_newest_walk(s, put_past, &past);
     bytes_printf(out, "%s<p><a href=\"/\">All live channels</a></p>\n",
                  past.n > 0 ? "</ul>\n" : "");
 }

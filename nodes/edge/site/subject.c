@@ -322,7 +322,7 @@ static bool channel_picture(const struct edge_subject *s, struct edge_picture *r
         thumbnail(search.views, search.channel, live->broadcast.id, ret)) {
         return true;
     }
-    return edge_newest_walk(s->edge, search.channel, search_in, &search);
+    return edge_newest_walk(s, search_in, &search);
 }
 
 static bool owner_picture(const struct edge_subject *s, struct edge_picture *ret)

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { after, before, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
+import { launch, openAs } from '../lib/browser.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { allNodes } from '../lib/homes.mjs';
 import { bytesOf, SMALL, statusOf } from '../lib/recording.mjs';
@@ -19,7 +20,7 @@ const HIDDEN = {
   draft: null,
 };
 const ids = {};
-let cluster, node, relay, receiver, hook, club, film;
+let cluster, node, relay, receiver, hook, club, film, browser;
 
 const textOf = async (server, path) => String(await bytesOf(server, path));
 const all = (text, element) =>
@@ -61,6 +62,7 @@ before(async () => {
   cluster = await Cluster.start(config);
   [node] = cluster.nodes;
   relay = await Relay.start(cluster);
+  browser = await launch();
   club = await uploader(cluster, 'club');
   const post = (path, body) => cluster.admin('POST', path, body);
   hook = await receiver.register(post, '/api/admin/webhooks');
@@ -80,6 +82,7 @@ before(async () => {
   }
 });
 after(async () => {
+  await browser?.close();
   await cluster?.stop();
   receiver?.close();
 });
@@ -96,6 +99,38 @@ test('lists and the search use the own dates if they are asked to', async () => 
     titles.filter((title) => title !== 'unlisted'),
     ['Race today', 'users', 'Race 2019', 'Race 1965'],
   );
+});
+
+test('so does the search of captions, before it cuts its page', async () => {
+  const byDate = ['Race today', 'Race 2019', 'Race 1965'];
+  const body = 'WEBVTT\n\n00:00.100 --> 00:00.900\nPaddles ready\n';
+  for (const title of byDate) {
+    const path = `/api/channels/club/broadcasts/${ids[title]}/captions/en`;
+    assert.ok((await node.fetch(path, { method: 'PUT', headers: club.login, body })).ok);
+  }
+  const spoken = (query) => async (server) => {
+    const found = JSON.parse(await textOf(server, `/api/search?passages=1&q=paddles${query}`));
+    return found.spoken.map(({ title }) => title);
+  };
+  await everywhere(spoken(''), [...byDate].reverse());
+  await everywhere(spoken('&order=date'), byDate);
+  await everywhere(spoken('&order=date&limit=1'), ['Race today']);
+});
+
+test('the home screen and the search screen show the archive last', async (t) => {
+  for (const path of ['/', '/-/search?q=race']) {
+    const page = await openAs(t, browser, node, undefined, path);
+    const links = page.getByRole('main').getByRole('link', { name: /^Race \w+$/ });
+    await links.nth(2).waitFor();
+    assert.deepEqual(await links.allInnerTexts(), ['Race today', 'Race 2019', 'Race 1965'], path);
+  }
+});
+
+test("the channel's link previews show no imported video", async () => {
+  const page = await textOf(node, '/club');
+  const embedded = JSON.parse(await textOf(node, `/api/oembed?url=${node.http}/club`));
+  assert.match(page, new RegExp(`og:image" content="[^"]*${ids['Race today']}`));
+  assert.match(embedded.thumbnail_url, new RegExp(ids['Race today']));
 });
 
 test('a feed has an imported video at its date, and others if it is asked to', async (t) => {

@@ -96,6 +96,13 @@ test('a channel for subscribers shows only what a subscription opens', async () 
       assert.equal(await statusOf(server, thumbnail(id)), 404);
     }
   });
+  await club.must('PUT', `/broadcasts/${ids.open}/details`, { date: '2011-05-05' });
+  await everywhere(async (server) => {
+    const titles = async (query) =>
+      (await offerOf(server, `live${query}`)).videos.map(({ title }) => title);
+    assert.deepEqual(await titles('&order=date'), ['paid', 'open']);
+    assert.deepEqual(await titles(''), ['open', 'paid']);
+  });
   await club.must('POST', '/bulk/trash', { broadcasts: [ids.open] });
   await everywhere(async (server) => {
     assert.equal((await offerOf(server, ids.open)).preview, undefined);

@@ -49,14 +49,19 @@ static void configure(void)
     }
 }
 
-void write_page(const char *html)
+void write_web_file(const char *name, const char *text)
 {
     char path[80];
-    (void)snprintf(path, sizeof(path), "%s/web/index.html", dir);
+    (void)snprintf(path, sizeof(path), "%s/web/%s", dir, name);
     FILE *file = fopen(path, "we");
     assert_non_null(file);
-    assert_true(fputs(html, file) >= 0);
+    assert_true(fputs(text, file) >= 0);
     assert_int_equal(fclose(file), 0);
+}
+
+void write_page(const char *html)
+{
+    write_web_file("index.html", html);
 }
 
 static void make_page(void)

@@ -31,6 +31,7 @@ void stop_edge(void);
 int edge_teardown(void **state);
 /* The page's index.html: "page" at first. */
 void write_page(const char *html);
+void write_web_file(const char *name, const char *text);
 /* A user, and a channel of that name. */
 void add_channel(const char *name, const char *display_name);
 void add_picture(const char *user);

@@ -5,6 +5,7 @@
 #include <stdint.h>
 
 #include <cmocka.h>
+#include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +14,7 @@
 #include "../edge_node.h"
 #include "nodes/edge/edge.h"
 #include "views/accounts/private_complete.h"
+#include "views/recording/details.h"
 
 #define SITE "http://live.example"
 #define PAGE                                                                                       \
@@ -160,6 +162,65 @@ static void page__shows_the_newest_picture(void **state)
     assert_int_equal(feed_end(&f, f.session), VERDICT_OK);
     assert_int_equal(feed_claim(&f, "n1", 0xdef), VERDICT_OK);
     assert_has(get("/demo", 200), "content=\"" SITE "/hls/demo/" BROADCAST "/thumb.jpg\">");
+}
+
+/* `date_ms` 0: it has none of its own. */
+static void add_video(uint64_t id, int64_t date_ms)
+{
+    Weir__RecordingEdit edit = WEIR__RECORDING_EDIT__INIT;
+    Weir__RecordingDetails details = WEIR__RECORDING_DETAILS__INIT;
+    char thumbnail[32];
+    (void)snprintf(thumbnail, sizeof(thumbnail), "%016" PRIx64 "/t.jpg", id);
+    assert_int_equal(feed_claim(&f, "n1", id), VERDICT_OK);
+    assert_int_equal(feed_assign(&f, f.session, "n1"), VERDICT_OK);
+    assert_int_equal(feed_start(&f, 0, 0, false), VERDICT_OK);
+    feed_segments(&f, 0, 0, 1);
+    assert_int_equal(feed_thumbnail(&f, thumbnail), VERDICT_OK);
+    assert_int_equal(feed_end(&f, f.session), VERDICT_OK);
+    details.date_ms = date_ms;
+    edit.broadcast_id = id;
+    edit.which = DETAIL_DATE;
+    edit.details = &details;
+    assert_int_equal(feed_message(&f, &edit.base), VERDICT_OK);
+}
+
+/* More videos than a request reads at once. The later ones have the earlier dates. */
+static void add_archive(void)
+{
+    demo("A title");
+    feed_rules(&f, VIEW_RULES_16);
+    add_video(1, 0);
+    for (uint64_t id = 2; id <= 120; id++) {
+        add_video(id, (FEED_START_MS / 2) - ((int64_t)id * 1000));
+    }
+}
+
+static void archive__comes_behind_newer_videos_from_the_first_request(void **state)
+{
+    (void)state;
+    add_archive();
+    const char *text = get("/demo", 200);
+    assert_has(text, "og:image\" content=\"" SITE "/hls/demo/0000000000000001/thumb.jpg");
+    assert_has(text, "<ul>\n<li><a href=\"/demo/vod/0000000000000001\">");
+    assert_has(text, "/demo/vod/0000000000000014\">");
+    assert_int_equal(count_of(text, "<li>"), 20);
+    assert_has(get("/demo/vod/0000000000000050", 200),
+               "<ul>\n<li><a href=\"/demo/vod/0000000000000001\">");
+}
+
+static void oembed__keeps_the_order_of_starts_without_a_source(void **state)
+{
+    (void)state;
+    add_archive();
+    assert_has(get("/api/oembed?url=" SITE "/demo", 200), "/hls/demo/0000000000000078/thumb.jpg");
+}
+
+static void page_of_a_video__does_not_wait_for_the_index(void **state)
+{
+    (void)state;
+    add_archive();
+    assert_has(get("/demo/vod/0000000000000050", 200),
+               "<ul>\n<li><a href=\"/demo/vod/0000000000000078\">");
 }
 
 static int setup_without_accounts(void **state)
@@ -327,6 +388,7 @@ static void feed__has_past_and_running_broadcasts(void **state)
     assert_has(text, "href=\"" SITE "/demo/vod/" BROADCAST "\"/>");
     assert_has(text, "<published>2026-01-02T03:04:05Z</published>");
     with("/demo/feed.atom", "If-None-Match: *\r\n", 304);
+    get("/demo/feed.atom?order=newest&utm_source=a", 200); /* links carry any parameters */
     get("/demo2/feed.atom", 404);
 }
 
@@ -363,6 +425,14 @@ static void robots__name_the_sitemap(void **state)
     assert_has(get("/robots.txt", 200), "\nSitemap: " SITE "/sitemap.xml\n");
 }
 
+static void robots__of_the_operator_replace_them(void **state)
+{
+    static const char rules[] = "User-agent: *\nDisallow: /demo\n";
+    (void)state;
+    write_web_file("robots.txt", rules);
+    assert_string_equal(get("/robots.txt", 200), rules);
+}
+
 #define TEST(t) cmocka_unit_test_setup_teardown(t, edge_setup, edge_teardown)
 static bool is_incomplete;
 
@@ -396,6 +466,9 @@ int main(void)
         TEST(page__shows_hostile_titles_as_text),
         TEST(page__has_a_status),
         TEST(page__shows_the_newest_picture),
+        TEST(archive__comes_behind_newer_videos_from_the_first_request),
+        TEST(oembed__keeps_the_order_of_starts_without_a_source),
+        TEST(page_of_a_video__does_not_wait_for_the_index),
         cmocka_unit_test_setup_teardown(page__is_found_until_the_node_knows_better,
                                         setup_without_accounts, edge_teardown),
         TEST(page__changes_with_the_account_and_the_stream),
@@ -406,6 +479,7 @@ int main(void)
         TEST(feed__has_past_and_running_broadcasts),
         TEST(recording__is_described_once_it_has_ended),
         TEST(robots__name_the_sitemap),
+        TEST(robots__of_the_operator_replace_them),
         TEST(incomplete_view__serves_nothing_with_settings),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
