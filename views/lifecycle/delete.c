@@ -128,7 +128,7 @@ static int unlist(struct lifecycle_fold *f, struct recording *r)
 {
     r->deleted = f->outcome->deleted = true;
     int rc = view_delete(f->txn, KEY(broadcast_order, f->name, r->broadcast.start_offset));
-    rc = rc == 0 ? recording_details_on_delete(r) : rc;
+    rc = rc == 0 ? recording_details_on_delete(r, f->record->append_ms) : rc;
     rc = rc == 0 ? upload_source_on_delete(r) : rc;
     rc = rc == 0 ? delete_at_once(r) : rc;
     rc = rc == 0 ? ladder_cancel_task(r) : rc;

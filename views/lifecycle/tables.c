@@ -170,5 +170,6 @@ const struct view_table *const lifecycle_tables[] = {
     &attempt_claims,
     &recording_sources,
     &source_index,
+    &upload_results,
     NULL,
 };

@@ -5,6 +5,8 @@
 #include "views/recording/priv.h"
 #include "views/statistics/priv.h"
 
+#define LATE_COVER_MS 60000 /* a lease of 10 s, and 30 s for a record */
+
 #define AHEAD_MS_MAX (INT64_C(36) * 3600 * 1000)
 
 bool recording_date_valid(int64_t date_ms, int64_t now_ms)
@@ -113,7 +115,9 @@ int recording_fold_edit(struct lifecycle_fold *f, const Weir__RecordingEdit *m)
     return rc == VERDICT_OK ? recording_store_details(f, r.id, m) : rc;
 }
 
-int recording_details_on_delete(const struct recording *r)
+/* A conversion may have named its cover, and be storing it now. It is then cancelled, and can't
+ * erase the image itself. So the job waits until its lease and its last record have timed out. */
+int recording_details_on_delete(const struct recording *r, int64_t now_ms)
 {
     Weir__RecordingDetails *details = NULL;
     Weir__Task *task = NULL;
@@ -122,7 +126,13 @@ int recording_details_on_delete(const struct recording *r)
         return rc;
     }
     rc = task_get(r->txn, TASK_ERASE_THUMBNAIL, r->channel, r->id, &task);
-    return rc == WEIR_ENOTFOUND ? task_put(r->txn, TASK_ERASE_THUMBNAIL, task) : rc;
+    if (rc != WEIR_ENOTFOUND) {
+        return rc;
+    }
+    if (lifecycle_is_unfinished_upload(&r->broadcast)) {
+        task->due_ms = now_ms + LATE_COVER_MS;
+    }
+    return task_put(r->txn, TASK_ERASE_THUMBNAIL, task);
 }
 
 static int add_to_count(struct fold_txn *txn, const struct table_key *key, int64_t more)

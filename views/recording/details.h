@@ -51,6 +51,6 @@ int recording_store_details(struct lifecycle_fold *f, uint64_t id, const Weir__R
 bool recording_chapters_valid(Weir__Chapter *const *chapters, size_t n);
 int recording_drop_late_chapters(struct lifecycle_fold *f, uint64_t id);
 /* Before its entries are deleted. Requests TASK_ERASE_THUMBNAIL if it has an image. */
-int recording_details_on_delete(const struct recording *r);
+int recording_details_on_delete(const struct recording *r, int64_t now_ms);
 
 #endif

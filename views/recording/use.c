@@ -153,19 +153,39 @@ static int add_kept(void *sum, const char *channel, int64_t bytes)
     return 0;
 }
 
-static int add_ended(void *data, const struct stored_key *kv)
+static int add_if_ended(struct recording *r, struct storage_use *use)
 {
-    struct storage_use *use = data;
-    struct recording r;
     struct recording_sizes sizes = {0};
+    if (r->broadcast.ended_ms == 0 || r->broadcast.origin == ORIGIN_RERUN) {
+        return 0;
+    }
+    const int rc = recording_sizes(r, &sizes);
+    use->stored += sizes.own + r->index_bytes;
+    use->cached += sizes.cached;
+    use->cached_on_disks += sizes.cached_on_disks;
+    return rc;
+}
+
+static int add_ended(void *use, const struct stored_key *kv)
+{
+    struct recording r;
     int rc = load_recording(kv, &r);
-    if (rc == 0 && r.broadcast.ended_ms != 0 && r.broadcast.origin != ORIGIN_RERUN) {
-        rc = recording_sizes(&r, &sizes);
-        use->stored += sizes.own + r.index_bytes;
-        use->cached += sizes.cached;
-        use->cached_on_disks += sizes.cached_on_disks;
+    if (rc == 0) {
+        rc = add_if_ended(&r, use);
     }
     return rc == WEIR_ENOTFOUND ? 0 : rc;
+}
+
+int storage_use_add_ended(struct views *views, const char *channel, uint64_t id,
+                          struct storage_use *use)
+{
+    struct recording r;
+    int rc = recording_open(views, channel, id, &r);
+    if (rc == 0) {
+        rc = add_if_ended(&r, use);
+    }
+    recording_close(&r);
+    return rc;
 }
 
 int storage_use_ended(struct views *views, const char *channel, struct storage_use *ret_use)

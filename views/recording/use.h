@@ -21,6 +21,9 @@ void storage_use_add(struct storage_use *sum, const struct storage_use *use, int
 
 /* A channel's use has two parts. This one reads all its ended broadcasts. */
 int storage_use_ended(struct views *views, const char *channel, struct storage_use *ret_use);
+/* Adds one of them. */
+int storage_use_add_ended(struct views *views, const char *channel, uint64_t id,
+                          struct storage_use *use);
 /* This one changes often: the running broadcast, the uploads and the quota. */
 int storage_use_running(struct views *views, const char *channel, struct storage_use *ret_use);
 

@@ -4,11 +4,31 @@
 
 #include "views/captions/priv.h"
 #include "views/recording/details.h"
+#include "views/upload/loss_note.h"
 #include "views/upload/priv.h"
 
+/* 1: it is done, and has no warning. */
+static int is_flawless(struct lifecycle_fold *f, const Weir__Upload *u)
+{
+    uint32_t noted = 0;
+    if (u->state != UPLOAD_DONE || u->n_losses > 0 || u->reason[0] != '\0') {
+        return 0;
+    }
+    const int rc = loss_notes_read(f->txn, f->name, u->created->id, &noted);
+    return rc == 0 ? noted == 0 : rc;
+}
+
+/* Each new upload scans its channel's states. So the thousands that an import finishes in a day
+ * move to another table. */
 int upload_put(struct lifecycle_fold *f, const Weir__Upload *u)
 {
-    return view_put(f->txn, KEY(upload_states, f->name, u->created->id), &u->base);
+    const struct table_key *state = KEY(upload_states, f->name, u->created->id);
+    const int moves = fold_rules(f->txn) >= UPLOAD_DETAILS_RULES ? is_flawless(f, u) : 0;
+    if (moves != 1) {
+        return moves == 0 ? view_put(f->txn, state, &u->base) : moves;
+    }
+    const int rc = view_delete(f->txn, state);
+    return rc == 0 ? view_put(f->txn, KEY(upload_results, f->name, u->created->id), &u->base) : rc;
 }
 
 bool upload_losses_valid(Weir__UploadLoss *const *losses, size_t n)

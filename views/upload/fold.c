@@ -31,6 +31,9 @@ int upload_forget(struct lifecycle_fold *f, uint64_t id)
 {
     const Weir__Task task = {.channel = message_text(f->name), .broadcast_id = id};
     int rc = task_delete(f->txn, TASK_UPLOAD, &task);
+    if (rc == 0 && fold_rules(f->txn) >= UPLOAD_DETAILS_RULES) {
+        rc = view_delete(f->txn, KEY(upload_results, f->name, id));
+    }
     return rc == 0 ? view_delete(f->txn, KEY(upload_states, f->name, id)) : rc;
 }
 
@@ -343,9 +346,48 @@ static int count_crash(struct lifecycle_fold *f, Weir__Upload *u)
     return upload_put(f, u);
 }
 
+struct refusals {
+    unsigned n;
+    uint64_t oldest_id;
+    int64_t oldest_ms;
+};
+
+static int count_refusal(void *data, const struct stored_key *kv)
+{
+    struct refusals *r = data;
+    Weir__Upload *u = NULL;
+    const int rc = stored_message(kv, &u);
+    if (rc != 0 || u->state != UPLOAD_REFUSED) {
+        return rc;
+    }
+    if (r->n++ == 0 || u->expires_ms < r->oldest_ms) {
+        r->oldest_id = (uint64_t)stored_number(kv, "broadcast");
+        r->oldest_ms = u->expires_ms;
+    }
+    return 0;
+}
+
+/* A refused file costs its sender nothing, but each later upload would scan its state. */
+static int make_room_for_refusal(struct lifecycle_fold *f)
+{
+    struct refusals r = {0};
+    if (fold_rules(f->txn) < UPLOAD_DETAILS_RULES) {
+        return 0;
+    }
+    int rc = view_scan(f->txn, KEY(upload_states, f->name), count_refusal, &r);
+    if (rc != 0 || r.n < UPLOADS_REFUSED_MAX) {
+        return rc;
+    }
+    rc = upload_forget(f, r.oldest_id);
+    return rc == 0 ? request_audience_removal(f, r.oldest_id) : rc;
+}
+
 static int refuse(struct lifecycle_fold *f, Weir__Upload *u, const Weir__UploadEnd *m)
 {
-    int rc = discard(f, u);
+    int rc = make_room_for_refusal(f);
+    if (rc == 0) {
+        rc = discard(f, u);
+    }
     u->state = UPLOAD_REFUSED;
     u->reason = m->reason;
     u->message = m->message;

@@ -10,6 +10,9 @@
 int upload_load(struct fold_txn *txn, const char *channel, uint64_t id, Weir__Upload **ret_upload)
 {
     int rc = view_get(txn, KEY(upload_states, channel, id), ret_upload);
+    if (rc == 0 && (*ret_upload)->created == NULL) {
+        rc = view_get(txn, KEY(upload_results, channel, id), ret_upload);
+    }
     return rc == 0 && (*ret_upload)->created == NULL ? WEIR_ENOTFOUND : rc;
 }
 
@@ -24,6 +27,7 @@ static void describe_contents(const Weir__Upload *u, struct upload *ret)
     ret->file_id = u->created->original_id != 0 ? u->created->original_id : u->created->id;
     ret->audio_track = u->created->audio_track;
     ret->given = u->given;
+    ret->pending = u->created->pending;
     ret->has_losses = u->n_losses > 0;
     ret->keeps_original = u->keeps_original;
     ret->has_dropped_original = u->has_dropped_original;
@@ -269,6 +273,12 @@ int upload_room(struct views *views, const char *channel, uint32_t site_quota_mi
     }
     views_read_end(txn);
     return rc;
+}
+
+int upload_room_add_open(struct views *views, const char *channel, struct upload_room *room)
+{
+    const struct view_range all = {.prefix = KEY(upload_states, channel)};
+    return lifecycle_scan(views, all, count_open, room);
 }
 
 enum verdict upload_room_check(const struct upload_room *room, uint64_t length)

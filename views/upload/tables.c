@@ -7,6 +7,11 @@ TABLE(upload_states, "O", "An upload and its progress.", .key = {CHANNEL_PART, B
       .value = AS_MESSAGE(upload), .is_secret = true, .with_channel = ERASED_BY("upload_end"),
       .exported_as = "uploads", .with_broadcast = DELETED(BY_SUBJECT));
 
+TABLE(upload_results, "Nu", "An upload that is done and needs no attention, until it expires.",
+      .key = {CHANNEL_PART, BROADCAST_PART}, .value = AS_MESSAGE(upload), .is_secret = true,
+      .with_channel = ERASED_BY("broadcast_delete"), .exported_as = "broadcasts",
+      .with_broadcast = DELETED(BY_SUBJECT));
+
 TABLE(upload_pieces, "P", "A piece of an unfinished upload, or of a kept original.",
       .key = {CHANNEL_PART, BROADCAST_PART, PART("offset", U64)},
       .value = AS_CUSTOM("u8 1, " OBJECT_LAYOUT), .with_channel = ERASED_BY("upload_end"),

@@ -4,6 +4,7 @@
 
 #include "views/schema/table.h"
 
-extern const struct view_table upload_states, upload_pieces, recording_sources, source_index;
+extern const struct view_table upload_states, upload_results, upload_pieces, recording_sources,
+    source_index;
 
 #endif

@@ -26,6 +26,7 @@
 #define UPLOAD_ALLOWANCE_RULES VIEW_RULES_16 /* originals have an allowance beside the quota */
 #define UPLOAD_DETAILS_RULES   VIEW_RULES_16 /* sources, given details, descriptions and covers */
 #define UPLOADS_OPEN_MAX       20            /* unfinished ones of a channel */
+#define UPLOADS_REFUSED_MAX    200           /* that it remembers, from UPLOAD_DETAILS_RULES on */
 #define UPLOAD_PIECES_MAX      65536
 #define UPLOAD_PIECE_MAX       (2U << 20)
 #define UPLOAD_LENGTH_MAX      ((uint64_t)UPLOAD_PIECES_MAX * UPLOAD_PIECE_MAX)
@@ -81,7 +82,8 @@ struct upload {
     uint32_t percent; /* of the conversion */
     char title[LIFECYCLE_TITLE_MAX + 1], metadata[UPLOAD_METADATA_MAX + 1];
     char ladder[UPLOAD_LADDER_MAX + 1], source[UPLOAD_SOURCE_MAX + 1];
-    uint32_t given; /* DETAIL_x: these came with its creation, so the file's are ignored */
+    uint32_t given;   /* DETAIL_x: these came with its creation, so the file's are ignored */
+    uint32_t pending; /* the steps that its import has announced */
     /* Of a refusal, or a warning about one that is done. */
     char reason[UPLOAD_REASON_MAX + 1], message[UPLOAD_MESSAGE_MAX + 1];
     uint64_t file_id;     /* the upload that has its pieces; usually itself */
@@ -95,6 +97,7 @@ struct upload {
 };
 int upload_get(struct views *views, const char *channel, uint64_t id, struct upload *ret_upload);
 typedef int (*upload_cb)(void *data, const struct upload *upload);
+/* From UPLOAD_DETAILS_RULES on, it omits those that were done without a warning. */
 int uploads_each(struct views *views, const char *channel, upload_cb cb, void *data);
 /* Of all channels in a partition. */
 int uploads_unfinished(struct views *views, uint32_t partition, recording_name_cb cb, void *data);
@@ -121,6 +124,8 @@ struct upload_room {
 };
 int upload_room(struct views *views, const char *channel, uint32_t site_quota_mib,
                 struct upload_room *ret_room);
+/* Only adds to the members beside `bytes`, so it reads no recording. */
+int upload_room_add_open(struct views *views, const char *channel, struct upload_room *room);
 /* VERDICT_OK, VERDICT_RATE (too many are open) or VERDICT_LIMIT. */
 enum verdict upload_room_check(const struct upload_room *room, uint64_t length);
 

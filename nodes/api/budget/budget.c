@@ -6,6 +6,7 @@
 #include "nodes/api/lock.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/site/budget/storage.h"
+#include "nodes/site/site_limits.h"
 #include "views/limits/reservations.h"
 
 #define MIB        (INT64_C(1) << 20)
@@ -90,6 +91,24 @@ static bool require_room(struct api_request *req, struct budget *b)
 static bool is_tight(const struct budget *b, enum storage_limit limit)
 {
     return b->bytes > storage_room_within(&b->report, limit) / SMALL_PART;
+}
+
+bool budget_channel_left(struct api_request *req, uint64_t length, uint64_t *ret_bytes)
+{
+    Weir__ChannelLimits limits;
+    struct budget b;
+    if (!api_check(req, recording_limits(req->views, req->name, &limits), "storage")) {
+        return false;
+    }
+    if (recording_limit_bytes(&limits, site_limits(req->node).quota_mib) == 0) {
+        *ret_bytes = UINT64_MAX;
+        return true;
+    }
+    if (!begin(req, STORAGE_FOR_UPLOAD, NULL, (int64_t)length, &b) || !measure(req, &b)) {
+        return false;
+    }
+    *ret_bytes = (uint64_t)b.report.channel_left;
+    return true;
 }
 
 bool budget_admit_upload(struct api_request *req, uint64_t length)

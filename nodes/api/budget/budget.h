@@ -5,6 +5,8 @@
 
 #include "nodes/api/request.h"
 
+/* What the size limit of the channel NAME leaves for its uploads. UINT64_MAX: it has none. */
+bool budget_channel_left(struct api_request *req, uint64_t length, uint64_t *ret_bytes);
 /* For a new upload to the channel NAME, which the request must create before it ends. */
 bool budget_admit_upload(struct api_request *req, uint64_t length);
 /* Counts bytes for the log, from rules level 15 on. The owner of the channel NAME pays for them;

@@ -6,7 +6,6 @@
 
 #include "base/text/strbuf.h"
 #include "nodes/api/budget/budget.h"
-#include "nodes/site/site_limits.h"
 #include "views/accounts/audience.h"
 
 #define MIB (1U << 20)
@@ -96,11 +95,11 @@ static bool charge_details(struct api_request *req, const Weir__RecordingEdit *e
 bool creation_submit(struct api_request *req, struct creation *c)
 {
     const struct config *config = req->node->config;
-    struct upload_room room;
+    struct upload_room room = {0};
     if (!api_find_channel(req, NULL) ||
         !api_require_rules(req, VIEW_LIFECYCLE, req->name, UPLOAD_RULES) ||
-        !api_check(req, upload_room(req->views, req->name, site_limits(req->node).quota_mib, &room),
-                   "storage")) {
+        !budget_channel_left(req, c->record.length, &room.bytes) ||
+        !api_check(req, upload_room_add_open(req->views, req->name, &room), "storage")) {
         return false;
     }
     stream_settings_get(req->node, req->name, &c->settings);

@@ -18,6 +18,7 @@ struct entry {
     char channel[NAME_LEN_MAX + 1];
     uint64_t mark;
     bool is_ended_outdated;
+    int64_t ended_offset; /* `ended` was measured before this record was folded */
     struct storage_use ended;
     struct storage_use use; /* includes that */
 };
@@ -124,6 +125,19 @@ static bool changes_ended(const Weir__LifecycleRecord *record, const struct life
             (record->task_step->kind == TASK_EXPORT || record->task_step->kind == TASK_BUCKET));
 }
 
+/* An import ends thousands of uploads, and none of them should read all recordings again. */
+static void update_ended(struct views *views, struct entry *e, const struct view_event *event)
+{
+    const Weir__LifecycleRecord *record = event->record;
+    if (record->body_case != WEIR__LIFECYCLE_RECORD__BODY_UPLOAD_END ||
+        record->upload_end->how != UPLOAD_CONVERTED) {
+        e->is_ended_outdated |= changes_ended(record, event->outcome);
+    } else if (!e->is_ended_outdated && event->offset >= e->ended_offset) {
+        e->is_ended_outdated =
+            storage_use_add_ended(views, e->channel, record->upload_end->id, &e->ended) != 0;
+    }
+}
+
 static void on_event(void *data, const struct view_event *event)
 {
     struct tally *t = data;
@@ -138,7 +152,7 @@ static void on_event(void *data, const struct view_event *event)
     }
     struct entry *e = find_entry(p, record->channel);
     if (e != NULL) {
-        e->is_ended_outdated |= changes_ended(record, outcome);
+        update_ended(t->node->views, e, event);
         enqueue(p, e);
         return;
     }
@@ -186,7 +200,12 @@ static int measure(struct part *p, struct entry *e)
 {
     struct views *views = p->tally->node->views;
     struct storage_use use;
-    int rc = e->is_ended_outdated ? storage_use_ended(views, e->channel, &e->ended) : 0;
+    int rc = 0;
+    if (e->is_ended_outdated) {
+        e->ended_offset =
+            views_offset(views, VIEW_LIFECYCLE, views_partition(views, VIEW_LIFECYCLE, e->channel));
+        rc = storage_use_ended(views, e->channel, &e->ended);
+    }
     if (rc == 0) {
         rc = storage_use_running(views, e->channel, &use);
     }

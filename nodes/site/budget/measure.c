@@ -13,11 +13,13 @@
 #include "proto/calls/media.pb-c.h"
 #include "views/accounts/accounts.h"
 #include "views/ladder/cache.h"
+#include "views/text.h"
 #include "views/upload/upload.h"
 
 #define DERIVED           UINT32_MAX /* as the setting `account_mib` */
 #define SOLE_CHANNELS_MAX 1000
 #define DISK_PER_LENGTH   3 /* the free space that admits an upload, rounded up (storage.c) */
+#define AMPLE_BYTES       (INT64_C(1) << 30) /* more room changes no decision (logged.c) */
 
 struct storage_measurement {
     const struct node *node;
@@ -26,8 +28,9 @@ struct storage_measurement {
     struct storage_measurement **handle;
     struct fanout *uses, *disks;
     bool has_channel_in[CONFIG_PARTITIONS_MAX];
-    bool is_sole_owner; /* of all channels of the site */
-    uint32_t partition; /* of the channel */
+    bool is_sole_owner;             /* of all channels of the site */
+    uint32_t partition;             /* of the channel */
+    char limited[NAME_LEN_MAX + 1]; /* the channel, if its size limit applies; else "" */
     int64_t length;
     uint64_t disk_bytes; /* of the account's largest home */
     struct storage_report report;
@@ -79,11 +82,38 @@ int64_t storage_channel_cache_max(const struct node *node, uint64_t limit_bytes)
     return mib != 0 ? storage_share_beside((int64_t)mib << 20) : STORAGE_UNLIMITED;
 }
 
+/* The exact room costs a scan of all the channel's recordings. The account's sum includes them, so
+ * it gives a lower bound, which is enough far from the limit. */
+static int read_channel_left(struct storage_measurement *m)
+{
+    struct storage_report *r = &m->report;
+    const int64_t at_least = r->channel_max - r->account.stored;
+    struct upload_room room;
+    if (!r->counts_all && !r->is_incomplete &&
+        at_least - r->channel.announced - m->length >= AMPLE_BYTES) {
+        r->channel_left = at_least;
+        return 0;
+    }
+    int rc = upload_room(m->node->views, m->limited, site_limits(m->node).quota_mib, &room);
+    if (rc != 0) {
+        return rc;
+    }
+    r->channel_left = (int64_t)MIN(room.bytes, (uint64_t)STORAGE_UNLIMITED);
+    const int64_t cached = r->channel.cached;
+    /* An upload that has ended meanwhile must not count twice. */
+    rc = storage_use_running(m->node->views, m->limited, &r->channel);
+    r->channel.cached = cached;
+    return rc;
+}
+
 static void finish_if_done(void *data)
 {
     struct storage_measurement *m = data;
     if (m->uses != NULL || m->disks != NULL) {
         return;
+    }
+    if (m->limited[0] != '\0' && read_channel_left(m) != 0) {
+        m->report.is_incomplete = true;
     }
     m->report.account_max = account_budget(m);
     *m->handle = NULL;
@@ -227,7 +257,6 @@ static int read_channel(struct storage_measurement *m, const char *channel)
 {
     const uint32_t quota_mib = site_limits(m->node).quota_mib;
     Weir__ChannelLimits limits;
-    struct upload_room room;
     int rc = recording_limits(m->node->views, channel, &limits);
     if (rc != 0) {
         return rc;
@@ -239,11 +268,9 @@ static int read_channel(struct storage_measurement *m, const char *channel)
     if (is_for_cache && !m->report.counts_all) {
         return read_channel_cache(m, channel);
     }
-    rc = upload_room(m->node->views, channel, quota_mib, &room);
-    if (rc != 0) {
-        return rc;
+    if (limit_bytes != 0) {
+        text_copy(m->limited, sizeof(m->limited), channel);
     }
-    m->report.channel_left = (int64_t)MIN(room.bytes, (uint64_t)STORAGE_UNLIMITED);
     rc = storage_use_running(m->node->views, channel, &m->report.channel);
     return rc == 0 && is_for_cache ? read_channel_cache(m, channel) : rc;
 }

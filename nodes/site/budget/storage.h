@@ -29,7 +29,7 @@ struct storage_report {
     struct storage_use channel, account, site;
     int64_t logged; /* by the account, in the last week */
     /* These five may be STORAGE_UNLIMITED. */
-    int64_t channel_left; /* of its limit, beside its recordings */
+    int64_t channel_left; /* of its limit, beside its recordings; if ample, a lower bound */
     int64_t channel_max, account_max, site_max;
     int64_t channel_cache_max;
     struct storage_disk {

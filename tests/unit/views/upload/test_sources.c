@@ -183,24 +183,65 @@ static void invalid_details__create_nothing(void **state)
     assert_int_equal(feed_description("a\x01"), VERDICT_MALFORMED);
 }
 
-static int accept_task(void *data, const Weir__Task *task)
+static int take_due_ms(void *ret_ms, const Weir__Task *task)
 {
-    (void)data;
-    (void)task;
+    *(int64_t *)ret_ms = task->due_ms;
     return 0;
 }
 
-static void cover__is_erased_with_a_cancelled_upload(void **state)
+static void cover__is_erased_after_the_last_record_of_a_cancelled_conversion(void **state)
 {
     Weir__UploadMedia m = WEIR__UPLOAD_MEDIA__INIT;
+    const int64_t produce_timeout_ms = 30000;
+    int64_t due_ms = 0;
     (void)state;
     m.cover = 7;
     OK(create(ID, "", NULL));
     begin_conversion();
     OK(feed_contents(m));
     OK(feed_upload_end(&f, UPLOAD_CANCELLED));
-    assert_int_equal(task_find(f.views, TASK_ERASE_THUMBNAIL, FEED_CHANNEL, ID, accept_task, NULL),
-                     0);
+    assert_int_equal(
+        task_find(f.views, TASK_ERASE_THUMBNAIL, FEED_CHANNEL, ID, take_due_ms, &due_ms), 0);
+    assert_true(due_ms > f.now_ms + task_lease_ms(TASK_UPLOAD) + produce_timeout_ms);
+}
+
+static int stop_at_first(void *data, const struct upload *upload)
+{
+    (void)data;
+    (void)upload;
+    return 1;
+}
+
+static void flawless_upload__leaves_the_scans_until_it_ends(void **state)
+{
+    struct upload u;
+    (void)state;
+    OK(create(ID, "", NULL));
+    assert_int_equal(uploads_each(f.views, FEED_CHANNEL, stop_at_first, NULL), 1);
+    convert_tagged_file();
+    assert_int_equal(uploads_each(f.views, FEED_CHANNEL, stop_at_first, NULL), 0);
+    assert_int_equal(upload_get(f.views, FEED_CHANNEL, ID, &u), 0);
+    assert_int_equal(u.state, UPLOAD_DONE);
+    f.now_ms += FEED_UPLOAD_KEEP_MS;
+    claim();
+    OK(feed_upload_end(&f, UPLOAD_EXPIRED));
+    assert_int_equal(upload_get(f.views, FEED_CHANNEL, ID, &u), WEIR_ENOTFOUND);
+}
+
+static void refusals__displace_the_oldest_one(void **state)
+{
+    Weir__UploadEnd m = WEIR__UPLOAD_END__INIT;
+    struct upload u;
+    (void)state;
+    m.how = UPLOAD_UNSUPPORTED;
+    for (m.id = UPLOADS_REFUSED_MAX + 1; m.id > 0; m.id--) {
+        f.now_ms++;
+        OK(create(m.id, "", NULL));
+        OK(feed_message(&f, &m.base));
+    }
+    assert_int_equal(upload_get(f.views, FEED_CHANNEL, UPLOADS_REFUSED_MAX + 1, &u),
+                     WEIR_ENOTFOUND);
+    assert_int_equal(upload_get(f.views, FEED_CHANNEL, UPLOADS_REFUSED_MAX, &u), 0);
 }
 
 static void released_rules__know_no_details(void **state)
@@ -328,7 +369,9 @@ int main(void)
         TEST(details__win_over_the_file),
         TEST(details__leave_the_others_to_the_file),
         TEST(invalid_details__create_nothing),
-        TEST(cover__is_erased_with_a_cancelled_upload),
+        TEST(cover__is_erased_after_the_last_record_of_a_cancelled_conversion),
+        TEST(flawless_upload__leaves_the_scans_until_it_ends),
+        TEST(refusals__displace_the_oldest_one),
         TEST(released_rules__know_no_details),
         TEST(source__is_unique_in_its_channel_before_any_limit),
         TEST(source__is_freed_by_a_cancellation),
