@@ -16,7 +16,8 @@ static_assert(LOSS_NOTE_TITLE == 7, "stored notes have this bit");
 void loss_note_init(struct loss_note *note, const char *channel, uint64_t id, uint32_t kinds)
 {
     (void)snprintf(note->kind, sizeof(note->kind), "losses_%016" PRIx64, id);
-    (void)snprintf(note->item, sizeof(note->item), "%" PRIu32, kinds);
+    (void)snprintf(note->item, sizeof(note->item), "%" PRIu32 "_%" PRIu32,
+                   kinds & ~LOSS_NOTE_DETAILS, kinds & LOSS_NOTE_DETAILS);
     weir__reservation__init(&note->record);
     note->record.subject = message_text(channel);
     note->record.kind = note->kind;
@@ -36,7 +37,11 @@ int loss_notes_read(struct fold_txn *txn, const char *channel, uint64_t id, uint
     }
     *ret_kinds = 0;
     for (size_t i = 0; i < notes->n_items; i++) {
-        *ret_kinds |= (uint32_t)strtoul(notes->items[i], NULL, 10);
+        char *rest = NULL;
+        *ret_kinds |= (uint32_t)strtoul(notes->items[i], &rest, 10);
+        if (*rest == '_') {
+            *ret_kinds |= (uint32_t)strtoul(rest + 1, NULL, 10);
+        }
     }
     return 0;
 }

@@ -1,20 +1,28 @@
-/* Which kinds of losses a conversion has had below UPLOAD_CONTENTS_RULES.
+/* Which kinds of losses a conversion has had before an upgrade was finalized, or for lack of
+ * allowance.
  *
- * Those rules store no warning with an upload, so a note is a reservation of its channel
+ * An upload's state has no place for these, so a note is a reservation of its channel
  * (views/limits/reservations.h). 0.4 folds it, never reads it, and lets it expire.
  *
  *   kind   "losses_" and the upload's id, in 16 hexadecimal digits
  *   item   a decimal number with a bit for each upload_loss_kind and LOSS_NOTE_ kind; all items
- *          count */
+ *          count. The bits that 0.5 does not know follow as a second number, after "_". */
 #ifndef VIEWS_UPLOAD_LOSS_NOTE_H
 #define VIEWS_UPLOAD_LOSS_NOTE_H
 
 #include "views/limits/reservations.h"
 #include "views/upload/upload.h"
 
-/* Only notes have these kinds, because later rules store a file's tags. */
-enum { LOSS_NOTE_TITLE = UPLOAD_LOSS_KINDS, LOSS_NOTE_DATE, LOSS_NOTE_KINDS };
-#define LOSS_NOTE_TAGS (1U << LOSS_NOTE_TITLE | 1U << LOSS_NOTE_DATE)
+/* Only notes have these kinds. */
+enum {
+    LOSS_NOTE_TITLE = UPLOAD_LOSS_KINDS,
+    LOSS_NOTE_DATE,
+    LOSS_NOTE_DESCRIPTION,
+    LOSS_NOTE_COVER,
+    LOSS_NOTE_KINDS,
+};
+#define LOSS_NOTE_DETAILS (1U << LOSS_NOTE_DESCRIPTION | 1U << LOSS_NOTE_COVER)
+#define LOSS_NOTE_TAGS    (1U << LOSS_NOTE_TITLE | 1U << LOSS_NOTE_DATE | LOSS_NOTE_DETAILS)
 
 struct loss_note {
     Weir__Reservation record; /* borrows the channel, and the texts below */

@@ -21,6 +21,8 @@ static const struct {
     [UPLOAD_LOSS_CHAPTERS] = {"chapters", "chapter", "chapters", false},
     [LOSS_NOTE_TITLE] = {"title", .without_amount = "the file's title"},
     [LOSS_NOTE_DATE] = {"date", .without_amount = "the file's date"},
+    [LOSS_NOTE_DESCRIPTION] = {"description", .without_amount = "the file's description"},
+    [LOSS_NOTE_COVER] = {"cover", .without_amount = "the file's cover"},
 };
 
 static void put_position(struct strbuf *out, const char *word, uint32_t ms)

@@ -19,7 +19,8 @@
 #include "views/upload/loss_note.h"
 #include "views/upload/metadata.h"
 
-#define RECORDS_MAX (3 + FILE_AUDIO_TRACKS_MAX + FILE_CHAPTERS_MAX + FILE_SUBTITLES_MAX)
+#define FREE_TEXT_BYTES 1024 /* as in a request */
+#define RECORDS_MAX     (3 + FILE_AUDIO_TRACKS_MAX + FILE_CHAPTERS_MAX + FILE_SUBTITLES_MAX)
 
 static_assert((int)FILE_LOSS_KINDS == (int)UPLOAD_LOSS_KINDS, "both number the kinds alike");
 static_assert(FILE_AUDIO_TRACKS_MAX <= UPLOAD_TRACKS_MAX, "the fold accepts each track");
@@ -77,17 +78,22 @@ static int charge_log(struct task *t, size_t n_bytes, int64_t room_bytes)
 
 /* --- Until an upgrade is finalized --- */
 
-static int note_losses(struct contents *c, uint32_t kinds)
+static int write_note(struct contents *c, uint32_t kinds)
 {
     struct task *t = c->task;
     struct loss_note note;
-    if (can_store(t) || (kinds & ~c->noted_losses) == 0) {
+    if ((kinds & ~c->noted_losses) == 0) {
         return 0;
     }
     c->noted_losses |= kinds;
     log_warn("upload_incomplete", "channel=%s upload=%016" PRIx64, t->channel, t->id);
     loss_note_init(&note, t->channel, t->id, kinds);
     return write_record(t, VIEW_LIFECYCLE, t->channel, &note.record.base);
+}
+
+static int note_losses(struct contents *c, uint32_t kinds)
+{
+    return can_store(c->task) ? 0 : write_note(c, kinds);
 }
 
 int contents_note_loss(struct contents *c, enum upload_loss_kind kind)
@@ -194,21 +200,41 @@ static bool can_store_details(const struct task *t)
     return views_support(t->node->views, VIEW_LIFECYCLE, t->channel, UPLOAD_DETAILS_RULES);
 }
 
-static int take_description(const struct contents *c, const struct wire_frame *f)
+/* Without room in the allowance, the conversion goes on. */
+static int note_refusal(struct contents *c, unsigned kind)
+{
+    c->task->write_verdict = VERDICT_OK;
+    return write_note(c, 1U << kind);
+}
+
+static int take_description(struct contents *c, const struct wire_frame *f, int64_t room_bytes)
 {
     Weir__UploadMedia m = WEIR__UPLOAD_MEDIA__INIT;
     const char *text = NULL;
     if (file_get_description(f, &text) != 0) {
         return WEIR_EPROTO;
     }
+    if ((c->upload->given & DETAIL_DESCRIPTION) != 0) {
+        return 0;
+    }
+    if (strlen(text) > FREE_TEXT_BYTES) {
+        const int rc = charge_log(c->task, strlen(text), room_bytes);
+        if (rc != CONTENTS_WRITTEN) {
+            return rc;
+        }
+        if (c->task->write_verdict != VERDICT_OK) {
+            return note_refusal(c, LOSS_NOTE_DESCRIPTION);
+        }
+    }
     m.description = message_text(text);
-    return can_store_details(c->task) ? write_media(c->task, &m) : 0;
+    return write_media(c->task, &m);
 }
 
 /* As for an uploaded thumbnail, the details name the image before it is stored. So the end of the
  * broadcast erases it. */
-static int write_cover(struct task *t, const struct bytes *webp, int64_t room_bytes)
+static int write_cover(struct contents *c, const struct bytes *webp, int64_t room_bytes)
 {
+    struct task *t = c->task;
     Weir__UploadMedia m = WEIR__UPLOAD_MEDIA__INIT;
     Weir__PrivateArtwork image = WEIR__PRIVATE_ARTWORK__INIT;
     char name[PRIVATE_NAME_MAX + 1];
@@ -217,7 +243,7 @@ static int write_cover(struct task *t, const struct bytes *webp, int64_t room_by
         return rc;
     }
     if (t->write_verdict != VERDICT_OK) {
-        return 0; /* a frame becomes the thumbnail */
+        return note_refusal(c, LOSS_NOTE_COVER);
     }
     m.cover = crc32c(0, webp->data, webp->len) | 1;
     rc = write_media(t, &m);
@@ -230,19 +256,18 @@ static int write_cover(struct task *t, const struct bytes *webp, int64_t room_by
     return write_record(t, VIEW_PRIVATE, name, &image.base);
 }
 
-static int take_cover(const struct contents *c, const struct wire_frame *f, int64_t room_bytes)
+static int take_cover(struct contents *c, const struct wire_frame *f, int64_t room_bytes)
 {
     struct bytes webp;
     if (file_check_cover(f) != 0) {
         return WEIR_EPROTO;
     }
-    if (!can_store_details(c->task)) {
-        return 0;
+    if ((c->upload->pending & 1U << IMPORT_THUMBNAIL) != 0) {
+        return 0; /* the allowance would pay for two images */
     }
     bytes_init(&webp, f->len);
     bytes_put(&webp, f->payload, f->len);
-    const int rc =
-        bytes_error(&webp) != 0 ? bytes_error(&webp) : write_cover(c->task, &webp, room_bytes);
+    const int rc = bytes_error(&webp) != 0 ? bytes_error(&webp) : write_cover(c, &webp, room_bytes);
     bytes_close(&webp);
     return rc;
 }
@@ -305,6 +330,10 @@ int contents_take(struct contents *c, const struct wire_frame *f, int64_t room_b
     if (++c->n_records > RECORDS_MAX) {
         return WEIR_EPROTO;
     }
+    if ((f->type == FILE_DESCRIPTION || f->type == FILE_COVER) && !can_store_details(c->task)) {
+        return write_note(c,
+                          1U << (f->type == FILE_COVER ? LOSS_NOTE_COVER : LOSS_NOTE_DESCRIPTION));
+    }
     if (!can_store(c->task)) {
         return note_dropped(c, f);
     }
@@ -316,7 +345,7 @@ int contents_take(struct contents *c, const struct wire_frame *f, int64_t room_b
     case FILE_CHAPTER:
         return take_chapter(c, f);
     case FILE_DESCRIPTION:
-        return take_description(c, f);
+        return take_description(c, f, room_bytes);
     case FILE_COVER:
         return take_cover(c, f, room_bytes);
     default:

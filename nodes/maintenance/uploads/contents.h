@@ -1,5 +1,5 @@
 /* Stores what a converter reports beside the frames: tags, a description, a cover, audio tracks,
- * chapters, subtitles and losses. Below UPLOAD_CONTENTS_RULES, it only notes the kinds of losses.
+ * chapters, subtitles and losses. What the fold rules can't store yet is noted as a loss.
  * Loop thread. */
 #ifndef NODES_MAINTENANCE_UPLOADS_CONTENTS_H
 #define NODES_MAINTENANCE_UPLOADS_CONTENTS_H

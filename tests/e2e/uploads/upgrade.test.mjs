@@ -5,8 +5,16 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { Cluster, weir } from '../lib/cluster.mjs';
-import { format4Program, upgradeReaches } from '../lib/released.mjs';
+import { format4Program, releasedProgram, upgradeReaches } from '../lib/released.mjs';
 import { H264, makeFile, PICTURE, TWO_TRACKS, uploader } from './upload.mjs';
+
+async function restart(cluster, program) {
+  const [node] = cluster.nodes;
+  await node.kill('SIGTERM');
+  node.program = program;
+  node.start();
+  await cluster.settled();
+}
 
 test('the owner is told what is missing, and a rollback still works', async (t) => {
   const released = format4Program();
@@ -14,16 +22,10 @@ test('the owner is told what is missing, and a rollback still works', async (t) 
   const cluster = await Cluster.start('media.ladder = none', undefined, 1, { prepare });
   t.after(() => cluster.stop());
   const [node] = cluster.nodes;
-  const restartWith = async (program) => {
-    await node.kill('SIGTERM');
-    node.program = program;
-    node.start();
-    await cluster.settled();
-  };
   const mara = await uploader(cluster, 'mara');
   const convert = async (words) =>
     mara.ended(await mara.send(await makeFile(cluster.dir, 'a.mkv', words)));
-  await restartWith(weir);
+  await restart(cluster, weir);
   await upgradeReaches(cluster, 'pending');
 
   assert.equal((await convert(`${PICTURE} -t 2 ${H264}`)).warning, undefined);
@@ -48,12 +50,12 @@ test('the owner is told what is missing, and a rollback still works', async (t) 
     stderr: /once the upgrade is finalized/,
   });
 
-  await restartWith(released);
+  await restart(cluster, released);
   await mara.published(bilingual.upload);
   const replay = execFileSync(released, ['replay', '--verify', '--config', node.config]);
   assert.match(replay.toString(), / 0 different/);
 
-  await restartWith(weir);
+  await restart(cluster, weir);
   await upgradeReaches(cluster, 'pending');
   const createGroup = () => cluster.cli('group', 'create', 'class');
   await assert.rejects(createGroup(), { code: 1, stderr: /once the upgrade is finalized/ });
@@ -67,4 +69,23 @@ test('the owner is told what is missing, and a rollback still works', async (t) 
   await assert.rejects(cluster.cli('recording', 'original', 'mara', upload, `${file}.copy`), {
     stderr: /has no original file, .* accepted/,
   });
+});
+
+test('a description and a cover that 0.5 cannot store are named', async (t) => {
+  const prepare = (one) => (one.program = releasedProgram());
+  const cluster = await Cluster.start('media.ladder = none', undefined, 1, { prepare });
+  t.after(() => cluster.stop());
+  const mara = await uploader(cluster, 'mara');
+  await restart(cluster, weir);
+  await upgradeReaches(cluster, 'pending');
+  await makeFile(cluster.dir, 'cover.jpg', `${PICTURE} -frames:v 1`);
+  const details = '-metadata description=Ribs -attach cover.jpg -metadata:s:t mimetype=image/jpeg';
+  await makeFile(cluster.dir, 'a.mkv', `${PICTURE} -t 1 ${details} ${H264}`);
+  const words = ['recording', 'upload', 'mara', join(cluster.dir, 'a.mkv')];
+  const { stdout, stderr } = await cluster.run(cluster.nodes[0], ...words);
+  assert.match(stderr, /^warning: .* lacks the file's description, the file's cover$/m);
+
+  await restart(cluster, releasedProgram());
+  const { state, warning } = await mara.ended(stdout.split(' ')[1]);
+  assert.deepEqual([state, warning], ['done', undefined]);
 });
