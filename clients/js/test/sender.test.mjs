@@ -59,9 +59,10 @@ test('an unfinished source continues, also in a channel without a free place', a
   assert.deepEqual([code, sender.id, sender.existing, sent], [undefined, 'a1', undefined, '789']);
 });
 
-test('a source that has arrived is not sent again', async () => {
+test('a source that has arrived is not sent again, and waits for no place', async () => {
+  const open = Array.from({ length: 20 }, () => UPLOAD);
   for (const state of ['converting', 'done', 'trashed']) {
-    const { code, sender, sent } = await send([taken(state)]);
+    const { code, sender, sent } = await send([taken(state)], { open });
     assert.deepEqual([code, sender.id, sender.existing.state, sent], [undefined, 'a1', state, '']);
   }
 });

@@ -26,6 +26,8 @@ export interface SenderOptions extends UploadDetails {
   /** Continues this upload, which must be of the same file. */
   id?: string;
   onProgress?: (progress: UploadProgress) => void;
+  /** The channel has all bytes of this `source` already, so nothing is sent or changed. */
+  onExisting?: (existing: Import) => void;
 }
 
 export interface SenderHost extends TusHost {
@@ -79,6 +81,7 @@ export class Sender {
   /** The bytes that a node has confirmed. */
   private stored = 0;
   private failures = 0;
+  private hasAskedForSource = false;
   private failingSince: number | undefined;
 
   constructor(
@@ -112,6 +115,7 @@ export class Sender {
     while (!this.stop.aborted) {
       const open = (await this.host.list()).filter((u) => u.state !== 'refused');
       if (this.needsNoPlace(open) || open.length < OPEN_MAX) return open;
+      if (this.shouldAskForSource(open)) return open;
       await this.pause('limited', PLACE_PAUSE_MS);
     }
     return [];
@@ -123,6 +127,13 @@ export class Sender {
     if (source === undefined) this.id ??= open.find((u) => this.metadata.describes(u))?.upload;
     else if (open.some((u) => u.source === source)) return true;
     return this.id !== undefined;
+  }
+
+  /** Abandoned uploads keep their places for a day, but a known source needs none. */
+  private shouldAskForSource(open: Upload[]): boolean {
+    if (this.options.source === undefined || this.hasAskedForSource) return false;
+    this.hasAskedForSource = open.every((u) => u.state === 'receiving');
+    return this.hasAskedForSource;
   }
 
   /** Finds or creates the upload. undefined: there is nothing to send. */
@@ -137,6 +148,7 @@ export class Sender {
     this.id = existing.broadcast;
     if (existing.state === 'receiving') return tus.read(this.id);
     this.existing = existing;
+    this.options.onExisting?.(existing);
     return undefined;
   }
 
