@@ -345,10 +345,15 @@ bool api_is_too_soon(struct api_request *req, const char *subject, uint64_t paus
     return false;
 }
 
+bool api_is_import_step(const struct api_request *req)
+{
+    return req->endpoint->is_import_step &&
+           upload_source_is_known(req->views, req->name, node_id_parse(req->id));
+}
+
 void api_limit_endpoint(struct api_request *req)
 {
-    if (req->endpoint->is_import_step &&
-        upload_source_is_known(req->views, req->name, node_id_parse(req->id))) {
+    if (api_is_import_step(req)) {
         api_limit_rate(req, LIMIT_IMPORT_STEPS, req->who.user, NULL);
     } else if (req->endpoint->limit != LIMIT_NONE) {
         api_limit_rate(req, req->endpoint->limit, req->who.user, NULL);

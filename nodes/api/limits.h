@@ -77,6 +77,8 @@ void api_start_limit_release(struct api_request *req, enum api_limit limit, cons
                              const char *item);
 /* True if this node has let the subject pass within that time. It needs no record and no wait. */
 bool api_is_too_soon(struct api_request *req, const char *subject, uint64_t pause_ms);
+/* True if the request adds a file to a video with a source, and so has the rate of imports. */
+bool api_is_import_step(const struct api_request *req);
 /* The rate that applies to all requests to this endpoint, if it has one. */
 void api_limit_endpoint(struct api_request *req);
 

@@ -1,6 +1,7 @@
 #include "nodes/api/pictures/conversion.h"
 
 #include "nodes/api/budget/budget.h"
+#include "nodes/api/limits.h"
 
 #define AT_ONCE_MAX  2
 #define TIMEOUT_US   90000000 /* even for a child that makes progress */
@@ -90,6 +91,12 @@ static bool read_result(struct api_request *req, const struct conversion *c,
     return !req->answered;
 }
 
+/* At their high rate, imports could keep all places taken. So they leave the last one. */
+static bool has_place(const struct api_request *req)
+{
+    return req->api->n_pictures < (api_is_import_step(req) ? AT_ONCE_MAX - 1U : AT_ONCE_MAX);
+}
+
 bool conversion_run_of(struct api_request *req, const struct conversion_kind *kind,
                        const char *argument, const char *code, const char *noun,
                        ProtobufCBinaryData *ret_result)
@@ -100,7 +107,7 @@ bool conversion_run_of(struct api_request *req, const struct conversion_kind *ki
     struct conversion *c = api_alloc(req, sizeof(*c));
     if (data == NULL || n == 0) {
         api_error(req, 400, code, "the body must be a %s", noun);
-    } else if (req->api->n_pictures >= AT_ONCE_MAX) {
+    } else if (!has_place(req)) {
         refuse_for_overload(req, "busy", noun);
     }
     if (c == NULL || req->answered) {

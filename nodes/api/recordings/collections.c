@@ -9,6 +9,7 @@
 #include "nodes/api/recordings/bulk.h"
 #include "nodes/api/recordings/details.h"
 #include "nodes/runtime/json/build.h"
+#include "views/upload/sources.h"
 
 static_assert(BULK_MAX <= COLLECTION_CHANGE_MAX, "one record takes all videos of a request");
 
@@ -114,6 +115,17 @@ static bool submit_videos(struct api_request *req, const struct bulk *bulk,
     return api_submit(req, "collection", VIEW_LIFECYCLE, req->name, &m.base, ACCEPT(ORDER));
 }
 
+/* An import fills up to COLLECTIONS_MAX collections at once, so its videos have its rate. */
+static bool limit_additions(struct api_request *req, const struct bulk *bulk)
+{
+    bool is_import = bulk->n > 0;
+    for (size_t i = 0; is_import && i < bulk->n; i++) {
+        is_import = upload_source_is_known(req->views, req->name, bulk->items[i].id);
+    }
+    return api_limit_rate(req, is_import ? LIMIT_IMPORT_STEPS : LIMIT_VIDEO_EDITS, req->who.user,
+                          NULL);
+}
+
 static void post_videos(struct api_request *req)
 {
     Weir__CollectionVideos m = WEIR__COLLECTION_VIDEOS__INIT;
@@ -123,7 +135,7 @@ static void post_videos(struct api_request *req)
     if (before[0] != '\0' && m.before == 0) {
         refuse_anchor(req);
     }
-    if (bulk == NULL || !require_collections(req)) {
+    if (bulk == NULL || !require_collections(req) || !limit_additions(req, bulk)) {
         return;
     }
     for (size_t i = 0; i < bulk->n; i++) {
@@ -180,7 +192,7 @@ const struct endpoint api_collections[] = {
     API_ROW("POST", "/api/channels/NAME/collections/ID/videos", API_EDITOR, AT_HOME, PURGES,
             post_videos, TAKES(BULK_FIELD, OPTIONAL("before", STRING)), "BulkResult",
             "adds or moves videos, to the end or `before` another", .pass = true,
-            .limit = LIMIT_VIDEO_EDITS, .catch_up = WITH_LIFECYCLE, .scopes = "videos"),
+            .catch_up = WITH_LIFECYCLE, .scopes = "videos"),
     API_ROW("DELETE", "/api/channels/NAME/collections/ID/videos", API_EDITOR, AT_HOME, PURGES,
             delete_videos, TAKES(BULK_FIELD), "BulkResult", "removes videos from a collection",
             .pass = true, .limit = LIMIT_VIDEO_EDITS, .scopes = "videos"),
