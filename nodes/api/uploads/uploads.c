@@ -9,6 +9,7 @@
 #include "base/text/strbuf.h"
 #include "net/http/preflight.h"
 #include "nodes/api/limits.h"
+#include "nodes/api/uploads/copy.h"
 #include "nodes/api/uploads/creation.h"
 #include "nodes/api/uploads/download.h"
 #include "nodes/api/uploads/json.h"
@@ -440,7 +441,7 @@ static void convert_original(struct api_request *req)
     c.record.length = u.length;
     c.record.original_id = u.id;
     c.record.audio_track = track;
-    if (creation_submit(req, &c)) {
+    if (copy_given_details(req, &u, &c.record.edit) && creation_submit(req, &c)) {
         reply_upload(req, 201);
     }
 }
