@@ -5,10 +5,12 @@
 #include <jansson.h>
 
 #include "clients/cli/cli.h"
+#include "clients/cli/recording/date.h"
 
 /* NULL: not given. */
 struct cli_details {
     const char *source, *description, *description_file, *date, *chapters_file;
+    char plain_date[CLI_DATE_SIZE]; /* `date` may point here */
 };
 extern const struct cli_option cli_details_options[];
 

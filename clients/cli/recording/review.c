@@ -10,6 +10,7 @@
 #include "base/text/url.h"
 #include "clients/cli/admin.h"
 #include "clients/cli/json.h"
+#include "clients/cli/recording/date.h"
 #include "net/http.h"
 
 #define CLI_ARGS    struct admin_call
@@ -190,11 +191,19 @@ const struct cli_command cli_recording_convert = {
         .done = "recording {upload} of $0 is being converted; see `weir recording review $0`"),
 };
 
+static void take_date(struct cli_parser *p, char *text)
+{
+    char date[CLI_DATE_SIZE];
+    if (!admin_set(p->args, "date", json_string(cli_date_take(p, text, date) ? date : text))) {
+        cli_refuse(p, "DATE: expected UTF-8");
+    }
+}
+
 const struct cli_command cli_recording_date = {
     .name = "date",
     .summary = "set the date of a recording",
     .doc = "Set the date that viewers see, such as 1998-07-31. Retention ignores it.",
-    .options = ADMIN_ROWS(RECORDING_ROWS, {"DATE", ADMIN_BODY("date")}),
+    .options = ADMIN_ROWS(RECORDING_ROWS, {"DATE", .take = take_date}),
     ADMIN_REQUEST("PUT", ADMIN_CHANNEL_PATH "/broadcasts/$1/details", .is_repeatable = true,
                   .done = "the date of recording $1 of $0 is set"),
 };

@@ -16,6 +16,7 @@
 #include "clients/cli/json.h"
 #include "clients/cli/recording/details.h"
 #include "clients/cli/recording/review.h"
+#include "clients/cli/recording/thumbnail.h"
 #include "net/http.h"
 
 #define TUS_HEADER    "Tus-Resumable: 1.0.0\r\n"
@@ -30,7 +31,7 @@
 
 struct arguments {
     struct cli_cluster cluster;
-    const char *channel, *file, *title;
+    const char *channel, *file, *title, *thumbnail;
     struct cli_details details;
     bool prefers_tag, no_wait;
 };
@@ -42,9 +43,10 @@ struct sending {
     size_t piece_bytes;
     char metadata[METADATA_SIZE];
     char path[4 * CHANNEL_MAX];
-    json_t *state;   /* the upload, as a node has described it last */
-    json_t *others;  /* the channel's uploads before its creation */
-    json_t *details; /* the body of a request to /imports; NULL: tus creates the upload */
+    json_t *state;           /* the upload, as a node has described it last */
+    json_t *others;          /* the channel's uploads before its creation */
+    json_t *details;         /* the body of a request to /imports; NULL: tus creates the upload */
+    struct http_body *image; /* of --thumbnail; NULL: there is none, or it was set earlier */
     bool has_waited;
     bool is_skipped; /* `state` is the import that has the source */
     unsigned node;
@@ -234,6 +236,19 @@ static enum cli_exit read_details(struct sending *s)
     return rv;
 }
 
+/* The site remembers the step, so a repeated command takes it if this one is interrupted. */
+static enum cli_exit read_thumbnail(struct sending *s)
+{
+    if (s->args->thumbnail == NULL) {
+        return CLI_OK;
+    }
+    if (s->args->details.source != NULL &&
+        json_object_set_new(s->details, "pending", json_pack("[s]", THUMBNAIL_STEP)) != 0) {
+        return cli_fail(CLI_FAILED, "out of memory");
+    }
+    return cli_thumbnail_read(s->args->thumbnail, &s->image);
+}
+
 static bool has_state(const json_t *upload, const char *state)
 {
     return strcmp(admin_text(upload, "state"), state) == 0;
@@ -333,6 +348,10 @@ static enum cli_exit follow_source(struct sending *s, json_t *refusal)
                         s->args->file, s->args->details.source);
     }
     s->is_skipped = !is_same_file || has_state(s->state, "done") || has_state(s->state, "trashed");
+    if (s->is_skipped && !(has_state(s->state, "done") && cli_thumbnail_is_pending(s->state))) {
+        http_body_unref(s->image);
+        s->image = NULL;
+    }
     if (json_object_set(s->state, "upload", json_object_get(s->state, "broadcast")) != 0) {
         return cli_fail(CLI_FAILED, "the response does not name the upload with this source");
     }
@@ -464,10 +483,22 @@ static enum cli_exit report_skipped(const struct sending *s)
     return CLI_OK;
 }
 
+/* It follows the report, so that a script has the id even if the image is refused. */
+static enum cli_exit set_thumbnail(const struct sending *s)
+{
+    const struct cli_thumbnail thumbnail = {.channel = s->args->channel,
+                                            .recording = admin_text(s->state, "upload"),
+                                            .path = s->args->thumbnail,
+                                            .image = s->image,
+                                            .is_step = s->args->details.source != NULL};
+    (void)fflush(stdout);
+    return cli_thumbnail_send(&s->args->cluster, &thumbnail);
+}
+
 static int run(const struct cli_call *call)
 {
-    static enum cli_exit (*const steps[])(struct sending *) = {open_file, read_details,     begin,
-                                                               send_file, await_conversion, report};
+    static enum cli_exit (*const steps[])(struct sending *) = {
+        open_file, read_details, read_thumbnail, begin, send_file, await_conversion, report};
     struct arguments *args = call->args;
     struct sending s = {.args = args, .piece_bytes = HTTP_PIECE_BYTES, .shown_percent = -1};
     enum cli_exit rv = cli_cluster_resolve(&args->cluster);
@@ -477,6 +508,10 @@ static int run(const struct cli_call *call)
     if (rv == CLI_OK && s.is_skipped) {
         rv = report_skipped(&s);
     }
+    if (rv == CLI_OK && s.image != NULL) {
+        rv = set_thumbnail(&s);
+    }
+    http_body_unref(s.image);
     if (s.file != NULL) {
         (void)fclose(s.file);
     }
@@ -486,6 +521,14 @@ static int run(const struct cli_call *call)
     return (int)rv;
 }
 
+static void check_waiting(struct cli_parser *p)
+{
+    const struct arguments *args = p->args;
+    if (args->thumbnail != NULL && args->no_wait) {
+        cli_refuse(p, "--thumbnail is set after the conversion, so omit --no-wait");
+    }
+}
+
 #define CLI_ARGS struct arguments
 static const struct cli_option options[] = {
     {"CHANNEL", CLI_TEXT(channel), .max = CHANNEL_MAX},
@@ -493,8 +536,11 @@ static const struct cli_option options[] = {
     {"--title", "TEXT", "The title, instead of the file's name", CLI_TEXT(title), .max = VALUE_MAX},
     {"--title-tag", NULL, "Prefer the file's title tag to its name", CLI_FLAG(prefers_tag)},
     {CLI_INCLUDE(details, cli_details_options)},
+    {"--thumbnail", "FILE", "A JPEG, PNG or WebP image, instead of the file's cover",
+     CLI_PATH(thumbnail)},
     {"--no-wait", NULL, "End when the file is stored, before its conversion", CLI_FLAG(no_wait)},
     {CLI_INCLUDE(cluster, cli_cluster_options)},
+    {.check = check_waiting},
     {0},
 };
 

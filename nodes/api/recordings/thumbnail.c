@@ -114,7 +114,7 @@ const struct endpoint api_recording_thumbnail[] = {
     API_ROW("PUT", "/api/channels/NAME/broadcasts/ID/thumbnail", API_EDITOR, AT_HOME, PURGES,
             put_image, TAKES(PICTURE_FILE), "Video", "sets an image as a recording's thumbnail",
             .pass = true, .limit = LIMIT_PICTURES, .is_import_step = true,
-            .catch_up = WITH_LIFECYCLE, .scopes = "videos"),
+            .catch_up = WITH_LIFECYCLE, .reach = REACH_INTERNAL, .scopes = "videos"),
     API_ROW("DELETE", "/api/channels/NAME/broadcasts/ID/thumbnail", API_EDITOR, AT_HOME, PURGES,
             delete_choice, NULL, "Video", "returns to the default thumbnail", .pass = true,
             .limit = LIMIT_PICTURE_REMOVALS, .catch_up = WITH_LIFECYCLE, .scopes = "videos"),

@@ -241,6 +241,6 @@ const struct endpoint api_imports[] = {
             delete_pending, TAKES(BULK_FIELD, REQUIRED("steps", STRINGS, STEP_LIMITS)),
             "BulkResult", "notes that an import has taken these steps for these videos",
             .pass = true, .limit = LIMIT_IMPORT_STEPS, .catch_up = WITH_LIFECYCLE,
-            .scopes = "videos"),
+            .reach = REACH_INTERNAL, .scopes = "videos"),
     {0},
 };

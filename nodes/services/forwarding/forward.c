@@ -76,9 +76,19 @@ bool home_is_forwarded(const struct node *node, const struct http_exchange *ex)
            upstream_token_names_node(http_header(ex, UPSTREAM_TOKEN_HEADER));
 }
 
+/* A path without a row for GET has the reach in the row of each method that commands need. */
+static bool is_for_internal_port(const struct node *node, const struct http_exchange *ex)
+{
+    if (endpoint_has_reach(node, http_path(ex), REACH_INTERNAL)) {
+        return true;
+    }
+    const struct endpoint *e = endpoint_find(node, http_method(ex), http_path(ex));
+    return e != NULL && (e->reach & REACH_INTERNAL) != 0;
+}
+
 bool home_filter_internal(void *node, struct http_exchange *ex)
 {
-    if (home_is_forwarded(node, ex) || endpoint_has_reach(node, http_path(ex), REACH_INTERNAL)) {
+    if (home_is_forwarded(node, ex) || is_for_internal_port(node, ex)) {
         return true;
     }
     http_respond_json(ex, 404,

@@ -5,8 +5,9 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { SMALL } from '../lib/recording.mjs';
+import { Backup } from '../lib/restore.mjs';
 import { account } from '../lib/room.mjs';
-import { H264, makeFile, PICTURE, TUS, uploader } from './upload.mjs';
+import { H264, makeFile, MIB, PICTURE, TUS, TWO_TRACKS, uploader } from './upload.mjs';
 
 const FILE_TAGS = `;FFMETADATA1
 title=Tag
@@ -26,6 +27,7 @@ const DETAILS = {
   chapters: ['0:00 Wood', '0:02 Steam', '9:00 After the end'],
 };
 const PICTURES_AN_HOUR = 240;
+const VIDEO_EDITS = 240;
 
 let cluster, mara, film, path;
 before(async () => {
@@ -174,6 +176,32 @@ test('a source follows its video until that is erased', async () => {
   await mara.request('DELETE', await create(source), TUS);
 });
 
+test('another conversion of the original keeps the given details', async () => {
+  const file = await makeFile(cluster.dir, 'two.mkv', TWO_TRACKS);
+  const id = await create('test:tracks', { ...DETAILS, length: file.length });
+  await mara.patch(id, 0, file);
+  await mara.ended(id);
+  const again = await mara.must('POST', `/uploads/${id}/original`, { audio_track: 2 });
+  const { description, date_ms, chapters } = await detailsOf(again.upload);
+  assert.deepEqual(
+    [description, date_ms, chapters],
+    [GIVEN.description, GIVEN.date_ms, GIVEN.chapters],
+  );
+});
+
+test("a quota is exact, although the account's other channels count while it is far", async () => {
+  const setQuota = (quota_mib) =>
+    cluster.admin('PUT', '/api/admin/channels/spare/storage', { quota_mib });
+  await cluster.create('/api/admin/channels', { name: 'spare', owner: 'mara' });
+  const post = (length) => mara.owner.api('POST', '/api/channels/spare/imports', { length });
+  await setQuota(1);
+  assert.equal((await post(MIB)).status, 201);
+  assert.equal((await post(1)).status, 413);
+  await setQuota(2048);
+  assert.equal((await post(MIB)).status, 201);
+  assert.equal((await (await post(2047 * MIB)).json()).error, 'quota');
+});
+
 test('the list has pages', async () => {
   const { imports } = await mara.must('GET', '/imports');
   const first = await mara.must('GET', '/imports?limit=1');
@@ -184,35 +212,52 @@ test('the list has pages', async () => {
 
 test('imported videos have higher rates than others', async () => {
   const teo = await uploader(cluster, 'teo');
-  const { upload } = await teo.must('POST', '/imports', creation('test:rates'));
-  const statusOf = async (id) =>
-    (await teo.ask('PUT', `/broadcasts/${id}/thumbnail`, Buffer.from('no image'))).status;
+  const imported = await teo.must('POST', '/imports', creation('test:rates'));
   const other = await teo.create(1);
-  for (let n = 0; n < PICTURES_AN_HOUR; n++) assert.equal(await statusOf(other), 404);
-  assert.equal(await statusOf(other), 429);
-  assert.equal(await statusOf(upload), 404, 'it is not converted yet');
-  for (let n = 0; n < 300; n++) {
-    const { error } = await teo.ask('POST', '/imports', creation(`test:${n}`));
-    assert.notEqual(error, 'rate_limited');
-  }
+  const setImage = async (id) =>
+    (await teo.ask('PUT', `/broadcasts/${id}/thumbnail`, Buffer.from('no image'))).status;
+  for (let n = 0; n < PICTURES_AN_HOUR; n++) assert.equal(await setImage(other), 404);
+  assert.equal(await setImage(other), 429);
+  assert.equal(await setImage(imported.upload), 404, 'it is not converted yet');
+
+  const { collection } = await teo.must('POST', '/collections', { title: 'All' });
+  const add = async (...broadcasts) =>
+    (await teo.ask('POST', `/collections/${collection}/videos`, { broadcasts })).status;
+  for (let n = 1; n < VIDEO_EDITS; n++) assert.equal(await add(other), 200);
+  assert.equal(await add(imported.upload, other), 429);
+  assert.equal(await add(imported.upload), 200);
 });
 
+// Each request takes a random one of 16 shares, so the first refusal comes after about 3,600.
+test('new imports have a rate, and repeats pass it', async () => {
+  const ida = await uploader(cluster, 'ida');
+  const post = (n) => ida.ask('POST', '/imports', creation(`test:${n}`));
+  await post(0);
+  let sent = 1;
+  let refusal;
+  const postUntilRefused = async () => {
+    while (!refusal && sent < 4100) {
+      const answer = await post(sent++);
+      if (answer.status === 429) refusal = answer;
+    }
+  };
+  await Promise.all(Array.from({ length: 32 }, postUntilRefused));
+  assert.match(refusal?.message, /at most 4000 imported videos an hour/);
+  assert.ok(refusal.retry_ms > 0 && sent > 2700, `after ${sent}`);
+  assert.equal((await post(0)).error, 'source_exists');
+});
+
+const command = (source, ...more) =>
+  cluster.run(cluster.nodes[0], 'recording', 'upload', 'mara', path, '--source', source, ...more);
+const upload = async (...words) => (await command(...words)).stdout;
+
+function saved(name, content) {
+  writeFileSync(join(cluster.dir, name), content);
+  return join(cluster.dir, name);
+}
+
 test('the command takes details, continues, and then skips', async () => {
-  const chapters = join(cluster.dir, 'chapters.txt');
-  writeFileSync(chapters, `\ufeff${DETAILS.chapters.join('\r\n')}\r\n`);
-  const upload = async (source, ...more) =>
-    (
-      await cluster.run(
-        cluster.nodes[0],
-        'recording',
-        'upload',
-        'mara',
-        path,
-        '--source',
-        source,
-        ...more,
-      )
-    ).stdout;
+  const chapters = saved('chapters.txt', `\ufeff${DETAILS.chapters.join('\r\n')}\r\n`);
   const { title, description, date } = DETAILS;
   const flags = ['--title', title, '--description', description, '--date', date];
   const [, id] = /^recording (\w{16}) of mara is a draft/.exec(
@@ -234,6 +279,82 @@ test('the command takes details, continues, and then skips', async () => {
   await assert.rejects(upload('test:date', '--date', 'May'), { code: 1, stderr: /date: expected/ });
 });
 
+test('the command reads texts as editors save them', async () => {
+  const text = 'Grüße aus Köln,\nschöne Kanus';
+  const windows = (lines) => `${lines.replaceAll('\n', '\r\n')}\r\n`;
+  const utf16 = (lines) => Buffer.from(`\ufeff${windows(lines)}`, 'utf16le');
+  const encodings = {
+    utf16,
+    utf16be: (lines) => utf16(lines).swap16(),
+    latin1: (lines) => Buffer.from(windows(lines), 'latin1'),
+  };
+  for (const [name, encode] of Object.entries(encodings)) {
+    const description = ['--description-file', saved('description', encode(text))];
+    const chapters = ['--chapters', saved('chapters', encode('0:00 Öl\n \n0:02 - Größe'))];
+    const { stdout, stderr } = await command(`test:${name}`, ...description, ...chapters);
+    const details = await detailsOf(stdout.split(' ')[1]);
+    assert.deepEqual([details.description, details.chapters], [text, ['Öl', 'Größe']], name);
+    assert.equal(stderr.includes('is not Unicode'), name === 'latin1');
+  }
+  for (const [flag, content, stderr] of [
+    ['--description-file', '{\\rtf1 Canoes}', /is no plain text/],
+    ['--description-file', film.subarray(0, 2000), /is no plain text/],
+    ['--chapters', '0:00 Wood\r\n\r\nSteam 0:02', /entry 3 must look like/],
+  ]) {
+    await assert.rejects(upload('test:texts', flag, saved('text', content)), { code: 1, stderr });
+  }
+});
+
+test('the commands read dates as people type them', async (t) => {
+  const { upload: id } = JSON.parse(await upload('test:dates', '--date', '20110203', '--json'));
+  const storedMs = async () => (await mara.must('GET', `/broadcasts/${id}`)).date_ms;
+  assert.equal(await storedMs(), Date.parse('2011-02-03T12:00:00Z'));
+  const setDate = (typed) => cluster.cli('recording', 'date', 'mara', id, typed);
+  const zone = process.env.TZ;
+  process.env.TZ = 'CET-1';
+  t.after(() => (zone === undefined ? delete process.env.TZ : (process.env.TZ = zone)));
+  const meanings = {
+    '1998-07-31T12:00:00Z': ['1998/7/31', '31.07.1998', '7/31/1998', '31/07/1998', '31 Jul 1998'],
+    '1965-04-04T12:00:00Z': ['April 4, 1965', '4/4/1965', ' 1965-04-04\r', '1965年4月4日'],
+    '2019-04-12T20:15:00Z': [
+      '1555100100',
+      '2019-04-12T20:15:00.123Z',
+      '2019-04-12 22:15 +02:00',
+      '2019-04-12 20:15:00 UTC',
+      '12.4.2019, 21:15',
+      'April 12, 2019 9:15 PM',
+    ],
+  };
+  for (const [meaning, forms] of Object.entries(meanings)) {
+    for (const typed of forms) {
+      await setDate('');
+      await setDate(typed);
+      assert.equal(await storedMs(), Date.parse(meaning), typed);
+    }
+  }
+  await assert.rejects(setDate('04/05/2019'), { code: 2, stderr: /could be the month/ });
+  for (const typed of ['30.02.2019', '30.02.2019 10:00', '31.07.98', '2019-04-12 noon']) {
+    await assert.rejects(setDate(typed), { code: 1, stderr: /date: expected/ }, typed);
+  }
+});
+
+test('a repeated command sets a missing thumbnail, but not a removed one', async () => {
+  await makeFile(cluster.dir, 'own.webp', `${PICTURE} -frames:v 1`);
+  const withImage = (image) => upload('test:image', '--thumbnail', image, '--json');
+  const failure = await withImage(saved('bad.jpg', 'no image')).catch((error) => error);
+  assert.match(failure.stderr, /JPEG.*\n.*bad.jpg has not become the thumbnail/);
+  const video = `/broadcasts/${JSON.parse(failure.stdout).upload}`;
+  assert.ok(!(await mara.must('GET', video)).has_own_thumbnail, 'the cover is left out');
+  const hasImageAfterRepeat = async () => {
+    assert.equal(JSON.parse(await withImage(join(cluster.dir, 'own.webp'))).skipped, true);
+    return (await mara.must('GET', video)).has_own_thumbnail === true;
+  };
+  assert.equal(await hasImageAfterRepeat(), true);
+  await mara.must('DELETE', `${video}/thumbnail`);
+  assert.equal(await hasImageAfterRepeat(), false);
+  await assert.rejects(upload('test:image', '--thumbnail', path, '--no-wait'), { code: 2 });
+});
+
 test('the client library takes details, and sends a source once', async (t) => {
   const module = await (await cluster.nodes[0].get('/sdk/weir.js')).text();
   const { Site } = await import(`data:text/javascript,${encodeURIComponent(module)}`);
@@ -242,10 +363,34 @@ test('the client library takes details, and sends a source once', async (t) => {
   const options = { ...DETAILS, source: 'test:library' };
   const id = await site.upload('mara', new Blob([film]), options);
   assert.deepEqual(await detailsOf(id), GIVEN);
-  assert.equal(await site.upload('mara', new Blob(['another file']), options), id);
+  const onExisting = t.mock.fn();
+  assert.equal(await site.upload('mara', new Blob(['other']), { ...options, onExisting }), id);
+  assert.equal(onExisting.mock.calls[0].arguments[0].state, 'done');
 
   const begun = await create('test:continued');
   await mara.patch(begun, 0, film.subarray(0, 100));
   assert.equal(await site.upload('mara', new Blob([film]), { source: 'test:continued' }), begun);
   assert.equal((await mara.ended(begun)).state, 'done');
+});
+
+test('sources are restored from a backup, and erased with their channel', async (t) => {
+  const id = await complete(await create('test:backup', { ...DETAILS, pending: ['audience'] }));
+  const known = await importOf('test:backup');
+  const backup = await Backup.make(cluster, cluster.dir);
+  await backup.pass();
+  const restored = await backup.restore({ nodes: 1 });
+  t.after(() => restored.stop());
+  const repeat = await restored.admin('GET', '/api/channels/mara/imports');
+  assert.deepEqual(
+    repeat.imports.find((one) => one.broadcast === id),
+    known,
+  );
+  const again = ['recording', 'upload', 'mara', path, '--source', 'test:backup'];
+  assert.match(await restored.cli(...again), new RegExp(`^skipped .* ${id}`));
+
+  const tables = ['recording_sources', 'source_index', 'upload_states', 'upload_results'];
+  const isStored = async () => (await cluster.cli('views', 'dump', ...tables)).includes('mara');
+  assert.ok(await isStored());
+  await cluster.cli('channel', 'delete', 'mara', '--now');
+  await until('the erasure', async () => !(await isStored()));
 });
