@@ -228,6 +228,21 @@ test('imported videos have higher rates than others', async () => {
   assert.equal(await add(imported.upload), 200);
 });
 
+test("an import's images leave a place for other ones", async () => {
+  const large = '-f lavfi -i testsrc2=size=1920x1080 -frames:v 1';
+  const body = await makeFile(cluster.dir, 'large.png', large);
+  const imported = await complete(await create('test:places'));
+  const { upload: other } = await mara.ended(await mara.send(film));
+  const put = async (id) => {
+    const url = `${cluster.nodes[0].inner}/api/channels/mara/broadcasts/${id}/thumbnail`;
+    return (await fetch(url, { method: 'PUT', headers: mara.login, body })).status;
+  };
+  const crowd = [imported, imported, imported].map(put);
+  await Promise.race(crowd);
+  assert.equal(await put(other), 200);
+  assert.ok((await Promise.all(crowd)).includes(200));
+});
+
 // Each request takes a random one of 16 shares, so the first refusal comes after about 3,600.
 test('new imports have a rate, and repeats pass it', async () => {
   const ida = await uploader(cluster, 'ida');
