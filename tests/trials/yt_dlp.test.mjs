@@ -22,7 +22,8 @@ const run = promisify(execFile);
 
 let cluster, club, film;
 before(async () => {
-  cluster = await Cluster.start('media.ladder = none', undefined, 1);
+  const direct = "yt-dlp can't resolve the tests' public names";
+  cluster = await Cluster.start('media.ladder = none', undefined, 1, { direct });
   club = await uploader(cluster, 'club');
   const words = `${PICTURE} ${SOUND} -t ${SECONDS} ${H264} -c:a aac`;
   film = await makeFile(cluster.dir, 'film.mp4', words);
@@ -31,11 +32,22 @@ after(() => cluster?.stop());
 
 /** Resolves with the path of its files, without their endings. */
 async function download(id) {
-  const options = '--ignore-config --no-cache-dir --write-info-json --write-thumbnail';
+  const options = '--ignore-config --no-update --no-cache-dir --write-info-json --write-thumbnail';
   const page = `${cluster.nodes[0].http}/club/vod/${id}`;
   const words = [...options.split(' '), '--proxy', '', '--output', '%(id)s.%(ext)s', page];
   await run(YT_DLP, words, { cwd: cluster.dir });
   return join(cluster.dir, id);
+}
+
+async function probe(files) {
+  const entries = 'format=duration:stream=codec_type,nb_read_frames';
+  const words = `-v error -of json -count_frames -show_entries ${entries}`.split(' ');
+  const { streams, format } = JSON.parse((await run('ffprobe', [...words, `${files}.mp4`])).stdout);
+  return {
+    kinds: streams.map((stream) => stream.codec_type).sort(),
+    seconds: Math.round(format.duration),
+    frames: Number(streams.find((stream) => stream.codec_type === 'video').nb_read_frames),
+  };
 }
 
 test('it gets the video with its title, date, description, chapters and thumbnail', async (t) => {
@@ -53,14 +65,16 @@ test('it gets the video with its title, date, description, chapters and thumbnai
     ],
   );
   assert.ok(existsSync(`${files}.jpg`));
-  const entries = 'format=duration:stream=codec_type,nb_read_frames';
-  const words = `-v error -of json -count_frames -show_entries ${entries}`.split(' ');
-  const { streams, format } = JSON.parse((await run('ffprobe', [...words, `${files}.mp4`])).stdout);
-  assert.deepEqual(streams.map((stream) => stream.codec_type).sort(), ['audio', 'video']);
-  assert.ok(Math.abs(format.duration - SECONDS) < 0.5, format.duration);
-  const frames = Number(streams.find((stream) => stream.codec_type === 'video').nb_read_frames);
+  const { kinds, seconds, frames } = await probe(files);
   t.diagnostic(`yt-dlp ${info._version.version} has downloaded ${frames} frames`);
-  assert.equal(frames, SECONDS * FPS);
+  assert.deepEqual([kinds, seconds, frames], [['audio', 'video'], SECONDS, SECONDS * FPS]);
+});
+
+test('it gets all frames outside a cut', async () => {
+  const broadcast = await importVideo(club, film, { title: 'Cut' });
+  await club.must('POST', '/cut', { broadcast, from_ms: 2000, to_ms: 6000 });
+  const { seconds, frames } = await probe(await download(broadcast));
+  assert.deepEqual([seconds, frames], [SECONDS - 4, (SECONDS - 4) * FPS]);
 });
 
 test('it gets no draft', async () => {

@@ -1,8 +1,8 @@
 /* Posters of recordings and clips, and MP4 indexes of clips. A worker makes one at its first
  * request; it stays in memory only. A converted clip has its video behind the index.
  *
- * Crawlers ask for the posters of all recordings, and link previews give up within seconds. So those
- * have their own worker and memory, and the small thumbnail replaces one that can't be had. */
+ * Crawlers ask for the posters of all recordings, and link previews give up within seconds. So
+ * those have their own worker and memory. The small thumbnail replaces one that can't be made. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
