@@ -46,8 +46,8 @@ install(FILES ${PROJECT_SOURCE_DIR}/LICENSE RENAME copyright
   DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libweir-dev COMPONENT dev)
 # The page contains these npm packages. They are absent if the page was built elsewhere.
 foreach(module hls.js preact @preact/signals @preact/signals-core unicode-emoji-json uqr
-    @zip.js/zip.js papaparse)
-  foreach(file LICENSE LICENSE.md)
+    @zip.js/zip.js papaparse markdown-it entities linkify-it mdurl punycode.js uc.micro)
+  foreach(file LICENSE LICENSE.md LICENSE.txt LICENSE-MIT.txt)
     install(FILES ${page}/node_modules/${module}/${file} RENAME copyright OPTIONAL
       DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/weir/web/${module} COMPONENT weir)
   endforeach()
