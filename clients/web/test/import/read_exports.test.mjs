@@ -98,7 +98,7 @@ test('yt-dlp: other sites, unfinished downloads, and files that were moved', asy
   const [b, a, ...pages] = archive.videos;
   assert.deepEqual(
     [a.source, a.file.name, a.privacy, a.dateMs, a.captions.map((track) => track.language)],
-    ['twitch:v1', 'Short [v1].mkv', 'unknown', Date.UTC(2019, 3, 12), ['en', 'de-DE']],
+    ['twitch:v1', 'Short [v1].mkv', 'unknown', Date.UTC(2019, 3, 12, 12), ['en', 'de-DE']],
   );
   assert.deepEqual([codes(a), codes(b), b.privacy], [['no_captions'], ['unfinished'], 'private']);
   assert.deepEqual([pages.length, archive.collections], [2, []]);
@@ -154,7 +154,40 @@ test('plain files are videos without details, whose sources never change', async
   ]);
   assert.deepEqual([archive.kinds, archive.videos.length], [[], 3]);
   const { source, title, privacy } = archive.videos[2];
-  assert.deepEqual([source, title, privacy], ['file:f1fb18d9d2a688a5', 'Stream', 'unknown']);
+  assert.deepEqual([source, title, privacy], ['file:902d294cc68e6b0a', 'Stream', 'unknown']);
+});
+
+test('the source of a plain file depends on its content, and not on its folder', async () => {
+  const sourcesOf = async (...files) => (await readFolder(files)).videos.map((v) => v.source);
+  const first = await sourcesOf(['card/M.mp4', 'a']);
+  assert.deepEqual(await sourcesOf(['x/M.mp4', 'a'], ['x/backup/M.mp4', 'a']), first);
+  assert.notDeepEqual(await sourcesOf(['card/M.mp4', 'b']), first);
+});
+
+test('yt-dlp: a file without the id in its name must have the duration', async () => {
+  const fields = { id: 'abc', extractor: 'youtube', availability: 'public', duration: 60 };
+  const found = async (name, seconds) => {
+    const archive = await readFolder([info(name, fields), [`${name}.mp4`, stub('', seconds)]]);
+    return [archive.videos[0].file?.name, codes(archive.videos[0])];
+  };
+  assert.deepEqual(await found('Talk', 3600), [undefined, ['other_duration']]);
+  assert.deepEqual(await found('Talk', 60), ['Talk.mp4', []]);
+  assert.deepEqual(await found('Talk [abc]', 3600), ['Talk [abc].mp4', []]);
+});
+
+test('each export reads the same as a folder, as a ZIP file, and as one in a folder', async () => {
+  const brief = ({ videos, collections }) => [
+    videos.map((v) => [v.source, v.privacy, v.file?.name, v.thumbnail?.name, codes(v)]),
+    collections,
+  ];
+  for (const filesOf of [make.takeoutFiles, make.peertubeFiles, make.ytdlpFiles]) {
+    const files = filesOf({ videos, playlists });
+    const zip = fromDisk(make.writeZip(`${scratch}/any.zip`, files));
+    const folder = await readFolder(files.map(([path, content]) => [`Export/${path}`, content]));
+    assert.equal(folder.videos.filter(({ file }) => file).length, 6);
+    assert.deepEqual(brief(await readFiles([zip])), brief(folder));
+    assert.deepEqual(brief(await readFolder([['Downloads/any.zip', zip]])), brief(folder));
+  }
 });
 
 test('randomly damaged exports never throw, and show nothing private', async () => {

@@ -12,7 +12,7 @@ import {
   writeZip,
 } from '../../../../tests/e2e/import/exports.mjs';
 import { bytesOf, chosen, codes, fromDisk, read, readFiles, readFolder } from './reading.mjs';
-import { scratch, video } from './reading.mjs';
+import { scratch, stub, video } from './reading.mjs';
 
 const MIB = 1 << 20;
 const ENTRY = 'PK\x01\x02';
@@ -57,10 +57,10 @@ test('pieces: a damaged entry never gives its last byte, also after resuming', a
 
 test('pieces: a large entry is read only as far as it is asked for', async () => {
   const zip = fromDisk(zipOf([['a.mp4', randomBytes(16 * MIB)]], ['-0']));
+  const pieces = read.openPieces(await onlyFile(zip));
   const slice = zip.slice.bind(zip);
   let taken = 0;
   zip.slice = (from, to) => ((taken += to - from), slice(from, to));
-  const pieces = read.openPieces(await onlyFile(zip));
   await pieces.read(0, MIB);
   await new Promise((done) => setTimeout(done, 100));
   assert.ok(taken < 6 * MIB, `${taken} bytes`);
@@ -96,6 +96,40 @@ test('limits: too many files, and a table that is too large or too long', async 
   const large = Object.defineProperty(chosen('videos.csv', ''), 'size', { value: 65 * MIB });
   assert.deepEqual(codes(await readFiles([large])), ['too_large']);
   assert.deepEqual(codes(await readFolder([['a.csv', 'a,b\n'.repeat(100_002)]])), ['too_large']);
+});
+
+test('limits: values are counted before they are parsed', async () => {
+  const many = read.LIMITS.values + 1;
+  const files = [
+    ['a.csv', ','.repeat(many)],
+    ['a.info.json', `[${'0,'.repeat(many)}0]`],
+    ['videos.json', `{"videos":[${'{},'.repeat(read.LIMITS.rows)}{}]}`],
+  ];
+  assert.deepEqual(codes(await readFolder(files)), ['too_large', 'too_large', 'too_large']);
+  const comments = `Comment ID,Text\nUgy8MpwGU7GFL0QkZpV4AaABAg,"${','.repeat(many)}"`;
+  assert.deepEqual(codes(await readFolder([['comments.csv', comments]])), ['nothing_found']);
+});
+
+test('zip: entries that share their data count in full', async () => {
+  const bytes = fs.readFileSync(zipOf([['a.mp4', Buffer.alloc(4 * MIB)]]));
+  const at = bytes.lastIndexOf(ENTRY, undefined, 'latin1');
+  const [entry, end] = [bytes.subarray(at, -22), bytes.subarray(-22)];
+  for (const field of [8, 10]) end.writeUInt16LE(100, field);
+  end.writeUInt32LE(100 * entry.length, 12);
+  const bomb = Buffer.concat([bytes.subarray(0, at), ...Array(100).fill(entry), end]);
+  assert.deepEqual(codes(await readFiles([chosen('bomb.zip', bomb)])), ['expands']);
+});
+
+test('zip: one inside another is named', async () => {
+  const inner = fs.readFileSync(zipOf([['a.mp4', 'x']]));
+  const { problems } = await readFiles([fromDisk(zipOf([['inner.zip', inner]]))]);
+  assert.deepEqual(problems, [{ code: 'not_zip', file: 'inner.zip' }]);
+});
+
+test('zip: names in Shift JIS', async () => {
+  const bytes = fs.readFileSync(zipOf([['NAMEXY.mp4', 'x']])).toString('latin1');
+  const zip = Buffer.from(bytes.replaceAll('NAMEXY', '\x89\xef\x82\xcc\x95\x5c'), 'latin1');
+  assert.equal((await onlyFile(chosen('some.zip', zip))).name, '会の表.mp4');
 });
 
 test('zip: each file that can not be read is named', async () => {
@@ -189,6 +223,21 @@ test('durations: each container tells two videos with one title apart', async ()
       extension,
     );
   }
+});
+
+test('durations: beyond a total, only those at the start of an entry are read', async (t) => {
+  const frames = Buffer.alloc(2 * MIB).fill('\0\x20\0\0mdat', 0, 8);
+  const videos = [
+    video(0, 'Late', { bytes: Buffer.concat([frames, stub('', 50)]) }),
+    video(1, 'Early', { bytes: Buffer.concat([stub('', 50), frames]) }),
+  ];
+  const zip = fromDisk(zipOf(takeoutFiles({ videos })));
+  const problemsOf = async () => (await readFiles([zip])).videos.map(codes);
+  assert.deepEqual(await problemsOf(), [['other_duration'], ['other_duration']]);
+  const { measuredBytes } = read.LIMITS;
+  t.after(() => Object.assign(read.LIMITS, { measuredBytes }));
+  read.LIMITS.measuredBytes = MIB;
+  assert.deepEqual(await problemsOf(), [[], ['other_duration']]);
 });
 
 test('opening can be stopped', async () => {

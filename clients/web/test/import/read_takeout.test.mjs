@@ -80,11 +80,59 @@ test('takeout: a table that was saved again reads the same', async () => {
     grouped: text.replace('93000', '93.000').replace(',5000', ',"5,000.00"'),
     units: text.replace('93000', '９３０００ ms'),
     scientific: text.replace('93000', '"9,3E+04"'),
+    clock: text.replace('93000', '0:01:33'),
+    spelled: text.replace('93000', '1 minute 33 seconds'),
     serial: text.replace(DATE, '43538.2125'),
     american: text.replace(DATE, '3/14/2019 5:06 AM'),
   };
   for (const [name, content] of Object.entries(variants))
     assertUsual(await readTable(content), name);
+});
+
+test('takeout: the older table of videos', async () => {
+  const header =
+    'Video Id,Channel Id,Title,Status,Visibility,Time Created,Time Published,Duration,' +
+    'Description,Category,View Count';
+  const utc = (date) => date.replace('T', ' ').replace('+00:00', ' UTC');
+  const old = rows().map(([id, ms, , text, , , title, privacy, , created, date]) => {
+    const times = [utc(created), utc(date), `${ms / 1000} seconds`];
+    return [id, CHANNEL, title, 'processed', privacy, ...times, text, 'Music', 3000];
+  });
+  assertUsual(await readTable(csv(header, old)));
+});
+
+test('takeout: a table in Shift JIS', async () => {
+  const table = csv('Video ID,Video Title,Privacy', [
+    ['vid00000000', '\x89\xef\x82\xcc\x95\x5c', '\x94\xf1\x8c\xf6\x8a\x4a'],
+  ]);
+  const { videos } = await readFolder([
+    ['会の表.mp4', 'x'],
+    ['t.csv', Buffer.from(table, 'latin1')],
+  ]);
+  const [{ title, privacy, file }] = videos;
+  assert.deepEqual([title, privacy, file.name], ['会の表', 'private', '会の表.mp4']);
+});
+
+test('takeout: a stray quote costs only its own row', async () => {
+  for (const description of ['', 'with, comma']) {
+    const videos = [0, 1, 2, 3].map((i) => video(i, `T${i}`, { description }));
+    videos[1].description = 'STRAY';
+    const files = takeoutFiles({ videos });
+    files[4][1] = files[4][1].replace('STRAY', '"plain');
+    const archive = await readFolder(files);
+    const found = archive.videos.map((v) => [v.file.name, v.description]);
+    assert.deepEqual(
+      found,
+      [0, 2, 3].map((i) => [`T${i}.mp4`, description]),
+    );
+    assert.deepEqual(archive.problems, [{ code: 'damaged', file: files[4][0], detail: '3' }]);
+  }
+});
+
+test('takeout: an unknown word for an audience does not yield to another export', async () => {
+  const table = (word) => csv(ENGLISH, rows([word, 'Private']));
+  const files = [...FILES, ['a.csv', table('Public')], ['b.csv', table('Súkromné')]];
+  assert.equal((await readFolder(files)).videos[1].privacy, 'private');
 });
 
 test('takeout: translated headers and values', async () => {
@@ -128,8 +176,8 @@ test('takeout: the owner is asked about unknown columns, words and dates', async
     { code: 'unknown_privacy', detail: 'Salajane' },
   ]);
   const { videos } = await readTable(table, { ...choices, privacy: { Avalik: 'public' } });
-  assert.deepEqual([videos[0].privacy, videos[1].privacy], ['unknown', 'public']);
-  assert.equal(videos[1].dateMs, Date.UTC(2019, 3, 3));
+  assert.deepEqual([videos[0].privacy, videos[1].privacy], ['private', 'public']);
+  assert.equal(videos[1].dateMs, Date.UTC(2019, 3, 3, 12));
 });
 
 test('dates: as spreadsheets write them', () => {
@@ -148,6 +196,9 @@ test('dates: as spreadsheets write them', () => {
   for (const text of same) assert.equal(read.parseDate(text), Date.UTC(2019, 2, 14, 15, 6), text);
   for (const text of ['03/04/2019', '2019-02-30', '#####', '14.03.2019 25:00', '']) {
     assert.equal(read.parseDate(text), undefined, text);
+  }
+  for (const text of ['20190314', '14.03.2019', '43538']) {
+    assert.equal(read.parseDate(text), Date.UTC(2019, 2, 14, 12), text);
   }
   assert.equal(read.orderOf(['03/04/2019', '03/14/2019']), 'mdy');
 });
@@ -246,6 +297,38 @@ test('match: a row without an id keeps its file from a namesake', async () => {
   assert.deepEqual(await outcomes(videos, withoutSecond), ['ambiguous', true]);
 });
 
+test('match: a file whose row is missing does not go to a namesake', async () => {
+  const secret = stub('secret00000', 50);
+  const videos = [video(0, 'Talk', { bytes: secret }), video(1, 'B')];
+  assert.deepEqual(await outcomes(videos), ['other_duration', true]);
+
+  const files = takeoutFiles({ videos });
+  const [{ source, candidates }] = (await readFolder(files)).videos;
+  const [chosen] = (await readFolder(files, { pairs: { [source]: candidates[0].id } })).videos;
+  assert.deepEqual([chosen.file.name, chosen.problems], ['Talk.mp4', []]);
+});
+
+test('match: a pair that no duration proves is marked if rows are missing', async () => {
+  const unreadable = (i, privacy) => video(i, `T${i}`, { privacy, bytes: 'no header' });
+  const files = takeoutFiles({ videos: [unreadable(0, 'public'), unreadable(1, 'private')] });
+  const problemsOf = async (all) => (await readFolder(all)).videos.map(codes);
+  assert.deepEqual(await problemsOf(files), [[], []]);
+  assert.deepEqual(await problemsOf([...files, ['Stray.mp4', 'x']]), [['unverified'], []]);
+});
+
+test('match: if most durations of a table are off, its pairs stay and are marked', async () => {
+  const videos = [0, 1, 2].map((i) => video(i, `T${i}`, { bytes: stub('', 2) }));
+  for (const found of (await readFolder(takeoutFiles({ videos }))).videos) {
+    assert.deepEqual([found.file.name, codes(found)], [`${found.title}.mp4`, ['unverified']]);
+  }
+});
+
+test('match: the longer file of a trimmed private video does not go to a namesake', async () => {
+  const trimmed = { privacy: 'private', seconds: 50, bytes: stub('vid00000001', 61) };
+  const videos = [video(0, 'Talk', { seconds: 60 }), video(1, 'Talk', trimmed)];
+  assert.deepEqual(await outcomes(videos, (files) => files.slice(1)), ['ambiguous', 'ambiguous']);
+});
+
 test('match: the owner pairs files, and no file serves two videos', async () => {
   const files = takeoutFiles({ videos: titled('Talk', 'Talk', 'Other') });
   const { videos, looseFiles } = await readFolder(files);
@@ -320,6 +403,17 @@ test('playlists: columns that were moved or added', async () => {
   assert.deepEqual([archive.videos.length, archive.problems], [1, []]);
 });
 
+test('playlists: the word for videos before or after the title', async () => {
+  for (const name of ['Best videos', 'Videos in Best', 'Vídeos da playlist Best', 'Bestの動画']) {
+    const { collections } = await readFolder([
+      ...takeoutFiles({ videos: titled('A') }),
+      ['p/lists.csv', 'Playlist ID,Playlist Title,Playlist Visibility\nPL0123456789AB,Best,Public'],
+      [`p/${name}.csv`, `Video ID,Added\nvid00000000,${DATE}`],
+    ]);
+    assert.deepEqual([collections[0].title, collections[0].privacy], ['Best', 'public'], name);
+  }
+});
+
 test('playlists: the older layout, with the videos below the playlist', async () => {
   const old =
     'Playlist Id,Channel Id,Time Created,Title,Description,Visibility\n' +
@@ -328,6 +422,7 @@ test('playlists: the older layout, with the videos below the playlist', async ()
   const { collections } = await readFolder([
     ...takeoutFiles({ videos: titled('A') }),
     ['Old.csv', old],
+    ['Uploads from A.csv', old.replace('PL0', 'UU0')],
   ]);
   assert.deepEqual(
     collections.map((p) => [p.title, p.privacy, p.videos]),

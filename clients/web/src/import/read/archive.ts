@@ -6,7 +6,14 @@ import { groupBy } from './values';
 import { cleanLine, cleanLines, fitted, shortened } from './video';
 
 const STRICTEST_FIRST: Privacy[] = ['private', 'users', 'unlisted', 'public'];
-const ABOUT_THE_FILE: ProblemCode[] = ['no_file', 'ambiguous', 'unfinished', 'live'];
+const ABOUT_THE_FILE: ProblemCode[] = [
+  'no_file',
+  'ambiguous',
+  'other_duration',
+  'unverified',
+  'unfinished',
+  'live',
+];
 
 /** Two exports can disagree, and the older one may be the one that says public. */
 export function strictest(privacies: Privacy[]): Privacy {

@@ -8,6 +8,8 @@ const YEAR_FIRST = /^(\d{4})[-/.年] ?(\d\d?)[-/.月] ?(\d\d?)[.日]?$|^(\d{4})(
 const YEAR_LAST = /^(\d\d?)([-/.]) ?(\d\d?)\2 ?(\d{4}|\d\d)$/;
 const SERIAL = /^\d{5}([.,]\d+)?$/;
 const SERIAL_EPOCH_MS = Date.UTC(1899, 11, 30);
+/** A day without a time gets noon, as on a node. Midnight would be the day before in America. */
+const NOON_MS = 12 * 3_600_000;
 const MONTH_LANGUAGES = ['en', 'de', 'es', 'fr', 'pt', 'it', 'nl'];
 
 let monthNames: string[][] | undefined;
@@ -65,13 +67,14 @@ function parseAs(given: string, order: DateOrder): number | undefined {
   if (given.length > 80) return undefined;
   const text = given.replace(/\s+/g, ' ').trim();
   if (SERIAL.test(text)) {
-    return SERIAL_EPOCH_MS + Math.round(Number(text.replace(',', '.')) * 86_400) * 1000;
+    const ms = SERIAL_EPOCH_MS + Math.round(Number(text.replace(',', '.')) * 86_400) * 1000;
+    return /[.,]/.test(text) ? ms : ms + NOON_MS;
   }
   if (/^\d{10}$/.test(text)) return Number(text) * 1000;
   if (/^\d{13}$/.test(text)) return Number(text);
   const time = TIME.exec(text);
   const day = calendarDayMs(text.slice(0, time?.index).replace(/,$/, ''), order);
-  const sinceMidnight = time ? timeMs(time) : 0;
+  const sinceMidnight = time ? timeMs(time) : NOON_MS;
   return day === undefined || sinceMidnight === undefined ? undefined : day + sinceMidnight;
 }
 

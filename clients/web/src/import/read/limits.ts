@@ -13,10 +13,15 @@ export const LIMITS = {
   textBytes: 64 << 20,
   /** All CSV files, whose rows stay in memory. */
   allTextBytes: 256 << 20,
+  /** Cells or JSON values: of one file, and of all that stay in memory. */
+  values: 4_000_000,
+  /** Of a table, or of a list in a JSON file. */
   rows: 100_000,
   columns: 1000,
   /** A thumbnail, or a file of captions. */
   sideFileBytes: 32 << 20,
+  /** Entries whose names leave no doubt are inflated for their durations up to this total. */
+  measuredBytes: 1 << 30,
   /** The files that are offered for one video. */
   candidates: 50,
 };

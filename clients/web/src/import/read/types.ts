@@ -50,8 +50,10 @@ export interface SourceFile {
   /** The name of its ZIP file. */
   archive?: string;
   size: number;
-  /** It is read only if the name fits several videos. */
+  /** It is read if only its name links the file to a video. */
   durationMs?: number;
+  /** Of its first bytes. It is read if the file belongs to no video. */
+  headHash?: number;
   /** A fault that is known without reading the file. */
   fault?: Fault;
   /** The stream fails at its end if the checksum is wrong. */
@@ -144,6 +146,8 @@ export interface Archive {
 /** The result of one reader. It can have a video twice, and texts beyond Weir's limits. */
 export interface Reading {
   videos: Video[];
+  /** Those of `videos` whose files were found by their titles, not by their ids. */
+  byName?: Video[];
   collections: Omit<Collection, 'foreign'>[];
   problems: Problem[];
 }

@@ -1,4 +1,5 @@
 // Values of JSON files, which may have any type, and small helpers for lists.
+import { LIMITS } from './limits';
 
 export type Fields = Record<string, unknown>;
 
@@ -6,8 +7,11 @@ export function fieldsOf(value: unknown): Fields {
   return typeof value === 'object' && value !== null ? (value as Fields) : {};
 }
 
+/** Throws a RangeError beyond the limit. */
 export function listOf(value: unknown): Fields[] {
-  return Array.isArray(value) ? value.map(fieldsOf) : [];
+  if (!Array.isArray(value)) return [];
+  if (value.length > LIMITS.rows) throw new RangeError('the list is too long');
+  return value.map(fieldsOf);
 }
 
 export function textOf(value: unknown): string {

@@ -36,10 +36,13 @@ export function newVideo(fields: Partial<Video> & { source: string }): Video {
   };
 }
 
-/** `name` tells it from other files of its size. */
-export function videoOfFile(file: SourceFile, name = file.name): Video {
-  const source = sourceOf('file', hashOf(`${name}:${file.size}`));
-  return fitted(newVideo({ source, title: stemOf(file.name), file }));
+/** It depends neither on the file's folder, nor on the other chosen files. */
+export function sourceOfFile({ name, size, headHash }: SourceFile): string {
+  return sourceOf('file', hashOf(`${name}:${size}:${headHash}`));
+}
+
+export function videoOfFile(file: SourceFile): Video {
+  return fitted(newVideo({ source: sourceOfFile(file), title: stemOf(file.name), file }));
 }
 
 const SURROGATES = /\p{Surrogate}/gu;

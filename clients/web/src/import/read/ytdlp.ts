@@ -204,8 +204,11 @@ export function readYtDlp(infos: Info[], files: SourceFile[]): Reading {
   const videos = infos.filter((info): info is VideoInfo => 'video' in info);
   const lists = infos.filter((info): info is PlaylistInfo => 'collection' in info);
   const find = finderOf(files, videos);
+  const found = videos.map((info) => withFiles(info, find(info)));
   return {
-    videos: videos.map((info) => withFiles(info, find(info))),
+    videos: found,
+    // With equal names, yt-dlp keeps the first video's file, but writes the second one's details.
+    byName: found.filter(({ file }, i) => file && !file.name.includes(videos[i].id)),
     collections: collectionsOf(videos, lists),
     problems: [],
   };

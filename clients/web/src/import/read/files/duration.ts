@@ -14,9 +14,9 @@ function wordAt(view: DataView, at: number): string {
 }
 
 /** MP4 and MOV: the box `mvhd` in `moov`, which may follow all frames. */
-async function ofBoxes(pieces: Pieces): Promise<number | undefined> {
+async function ofBoxes(pieces: Pieces, reach: number): Promise<number | undefined> {
   let at = 0;
-  for (let boxes = 0; boxes < BOXES_MAX && at < pieces.size; boxes++) {
+  for (let boxes = 0; boxes < BOXES_MAX && at < Math.min(pieces.size, reach); boxes++) {
     const box = await viewOf(pieces, at, 40);
     const type = wordAt(box, 4);
     if (type === 'mvhd') {
@@ -81,23 +81,24 @@ function ofAsf(head: DataView): number | undefined {
   return undefined;
 }
 
-async function ofContainer(pieces: Pieces): Promise<number | undefined> {
+async function ofContainer(pieces: Pieces, reach: number): Promise<number | undefined> {
   const head = await viewOf(pieces, 0, HEAD_BYTES);
   if (head.getUint32(0) === EBML.header) return ofElements(head);
   if (head.getUint32(0) === ASF.header) return ofAsf(head);
   if (wordAt(head, 0) === 'RIFF') return ofAvi(head);
-  return ofBoxes(pieces);
+  return ofBoxes(pieces, reach);
 }
 
-/** undefined: another container, a damaged file, or a header without a duration. */
+/** undefined: another container, a damaged file, or no duration before the position `reach`. */
 export async function readDuration(
   file: SourceFile,
+  reach: number,
   signal?: AbortSignal,
 ): Promise<number | undefined> {
   const pieces = openPieces(file);
   const close = () => pieces.close();
   signal?.addEventListener('abort', close);
-  const ms = await ofContainer(pieces).catch(() => undefined);
+  const ms = await ofContainer(pieces, reach).catch(() => undefined);
   signal?.removeEventListener('abort', close);
   close();
   return ms !== undefined && ms > 0 && Number.isFinite(ms) ? Math.round(ms) : undefined;

@@ -80,6 +80,8 @@ export async function listFiles(chosen: File[], signal?: AbortSignal): Promise<L
   const files = withoutCopies(withoutOtherProducts(lists.flat()));
   for (const file of files) {
     if (file.size === 0 && isMedia(file.name)) file.fault ??= 'damaged';
+    const isNested = isOtherArchive(file.name) || extensionOf(file.name) === 'zip';
+    if (isNested) problems.push({ code: 'not_zip', file: file.path });
   }
   // The result must not depend on the order in which a browser lists a folder.
   return { files: files.sort((a, b) => (a.id < b.id ? -1 : 1)), problems };

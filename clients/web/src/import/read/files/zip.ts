@@ -11,6 +11,7 @@ import { LIMITS } from '../limits';
 import type { Fault, ProblemCode, SourceFile } from '../types';
 import { cleanPath, nameOf } from './names';
 import { faultOf } from './pieces';
+import { japanese } from './text';
 
 // An entry occupies one of `maxWorkers` while its upload waits, also without web workers.
 configure({ useWebWorkers: false, maxWorkers: 64 });
@@ -65,8 +66,11 @@ async function whyUnlisted(zip: Blob, error: unknown): Promise<ProblemCode> {
 
 /** `room` is the number of entries that it may have. */
 export async function listZip(zip: File, room: number): Promise<SourceFile[] | ProblemCode> {
-  // No entry is written to a disk, so no name is dangerous.
-  const reader = new ZipReader(new SliceReader(zip), { filenameValidation: 'tolerant' });
+  const reader = new ZipReader(new SliceReader(zip), {
+    // No entry is written to a disk, so no name is dangerous.
+    filenameValidation: 'tolerant',
+    decodeText: (bytes, encoding) => (/^utf-?8$/i.test(encoding) ? undefined : japanese(bytes)),
+  });
   const mostBytes = Math.max(zip.size * LIMITS.expansion, LIMITS.freeArchiveBytes);
   // Without 'deflate-raw', zip.js uses the format 'gzip'. Safari has neither before 16.4.
   const canInflate = typeof DecompressionStream === 'function';

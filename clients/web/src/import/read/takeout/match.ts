@@ -4,15 +4,17 @@
 //     rows that fit its name -> without those that other files have -> with its duration
 //
 // The numbers of equal names say nothing about the order of the rows.
+import { TOLERANCE_MS } from '../durations';
 import { stemOf } from '../files/names';
 import { LIMITS } from '../limits';
-import type { SourceFile } from '../types';
+import type { Privacy, SourceFile } from '../types';
 import { addTo, groupBy } from '../values';
 import { keyOf, spellsWhole, TitleIndex, withoutCounter } from './titles';
 
 export interface Titled {
   title: string;
   durationMs?: number;
+  privacy: Privacy;
 }
 
 export interface Matches<Row> {
@@ -31,8 +33,6 @@ interface Claim<Row> {
   needsProof: boolean;
 }
 
-/** The table has whole seconds, and YouTube measures its own copy. */
-const TOLERANCE_MS = 1500;
 const EXACT_MS = 100;
 const CUT_CHARACTERS = { least: 40, most: 51 };
 const PREFIX_BYTES_MIN = 12;
@@ -167,12 +167,31 @@ function settleExactly<Row extends Titled>(claims: Claim<Row>[], pairs: Map<Row,
   }
 }
 
+/**
+ * A video that was trimmed on YouTube keeps its longer file, which can fit a namesake's duration.
+ * So no duration counts while a namesake that is less public has no file left.
+ */
+function unsettleRisky<Row extends Titled>(claims: Claim<Row>[], pairs: Map<Row, SourceFile>) {
+  const owners = new Map([...pairs].map(([row, file]) => [file, row]));
+  const left = claims.filter(({ file }) => !owners.has(file)).flatMap(({ rows }) => rows);
+  const filesLeft = groupBy(left, (row) => row);
+  const risky = claims.filter(({ file, rows }) => {
+    const privacy = owners.get(file)?.privacy;
+    if (!privacy || privacy === 'private') return false;
+    const unpaired = rows.filter((row) => !pairs.has(row));
+    const lacksFile = (row: Row) => (filesLeft.get(row)?.length ?? 0) < unpaired.length;
+    return unpaired.some((row) => !['public', privacy].includes(row.privacy) && lacksFile(row));
+  });
+  for (const { file } of risky) pairs.delete(owners.get(file)!);
+}
+
 export function match<Row extends Titled>(rows: Row[], files: SourceFile[]): Matches<Row> {
   const names = new Names(rows, files);
   const pairs = new Map<Row, SourceFile>();
   const claims = files.map((file) => names.claimOf(file));
   const inDoubt = settle(claims, pairs).filter((claim) => claim.rows.length > 0);
   settleExactly(settle(inDoubt.map(withDuration), pairs), pairs);
+  unsettleRisky(inDoubt, pairs);
 
   const paired = new Set(pairs.values());
   const candidates = new Map<Row, SourceFile[]>();

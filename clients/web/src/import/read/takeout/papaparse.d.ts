@@ -1,11 +1,16 @@
-// The part of Papa Parse that is used. Its published types would bring in those of Node.js.
+// The part of Papa Parse that is used. Its published types would add those of Node.js to the page.
 declare module 'papaparse' {
-  interface Result {
-    data: string[][];
-    errors: { type: string; row?: number }[];
+  interface Step {
+    data: string[];
+    errors: unknown[];
+    /** The position after the row. */
+    meta: { cursor: number };
   }
-  const Papa: {
-    parse(text: string, options: { delimiter: string; newline: '\n'; preview: number }): Result;
-  };
+  interface Options {
+    delimiter: string;
+    newline: string;
+    step(row: Step, parser: { abort(): void }): void;
+  }
+  const Papa: { parse(text: string, options: Options): void };
   export default Papa;
 }

@@ -49,7 +49,8 @@ function playlistsIn(sheet: Sheet, files: Names, privacyOf: (word: string) => Pr
       videos: [],
     });
   }
-  return playlists;
+  // "Uploads from …" lists the whole channel.
+  return playlists.filter(({ source }) => !source.startsWith(playlistSource('UU')));
 }
 
 /** The column of ids, if the sheet is beside the playlists, or has only ids and times. */
@@ -65,9 +66,9 @@ function memberColumn(sheet: Sheet, folders: Set<string>): Column | undefined {
 function titlesIn(name: string): string[] {
   const titles = [
     name.replace(/ ?[-–] ?[^-–]{0,20}$/, ''),
-    name.replace(/ \S{1,12}$/, ''),
+    name.replace(/ \S{1,12}$|の動画$/, ''),
     name,
-    name.replace(/^\S{1,12} (?:de |di |[-–] )?/, ''),
+    name.replace(/^\S{1,12} (?:d[aei] |in |[-–] )?(?:playlist )?/, ''),
   ];
   return [...new Set(titles)].filter(Boolean);
 }

@@ -22,11 +22,23 @@ export interface TakeoutReading extends Reading {
 
 const QUESTIONS_MAX = 20;
 
+const UNIT_MS: Record<string, number> = { h: 3_600_000, m: 60_000, s: 1000 };
+
+/** Older tables have "1 minute 33 seconds" or "0:01:33". */
+function spelledMs(cell: string): number | undefined {
+  if (/^\d+(:\d\d){1,2}$/.test(cell)) {
+    return cell.split(':').reduce((sum, part) => sum * 60 + Number(part), 0) * 1000;
+  }
+  const parts = [...cell.slice(0, 80).matchAll(/([\d.]+) ?(h|m(?!s|illi)|s)/gi)];
+  if (parts.length === 0) return undefined;
+  return parts.reduce((sum, [, count, unit]) => sum + +count * UNIT_MS[unit.toLowerCase()], 0);
+}
+
 /** Milliseconds are whole, so "93.000" and "93,000" are both 93 s. */
 function durationOf(given: string): number | undefined {
   const cell = given.normalize('NFKC').replace(/ ?ms$/, '');
   const grouped = /^(\d{1,3}(?:[.,'’\s]\d{3})+)(?:[.,]\d\d?)?$/.exec(cell)?.[1];
-  const ms = Number(grouped?.replace(/\D/g, '') ?? cell.replace(',', '.'));
+  const ms = spelledMs(cell) ?? Number(grouped?.replace(/\D/g, '') ?? cell.replace(',', '.'));
   return ms > 0 && Number.isFinite(ms) ? Math.round(ms) : undefined;
 }
 
@@ -50,7 +62,8 @@ class Rows {
       this.unknownWords.add(word);
       this.problems.push({ code: 'unknown_privacy', detail: word });
     }
-    return privacy ?? 'unknown';
+    // An unknown word may mean private, so it must not yield to another export's `public`.
+    return privacy ?? (word === '' ? 'unknown' : 'private');
   }
 
   videosOf(sheet: Sheet, columns: Columns): Video[] {
@@ -172,5 +185,5 @@ export function readTakeout(
   }
   const playlists = readPlaylists(others, [...found.keys()], (word) => rows.privacyOf(word));
   const problems = [...rows.problems, ...playlists.problems];
-  return { videos, collections: playlists.collections, problems, tables, inDoubt };
+  return { videos, byName: videos, collections: playlists.collections, problems, tables, inDoubt };
 }

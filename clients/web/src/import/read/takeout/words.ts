@@ -68,7 +68,7 @@ const PRIVACIES: [Privacy, string][] = [
     'private',
     'private,privat,privado,privada,privé,privée,privato,privata,prywatny,prywatna,yksityinen,' +
       'soukromé,privatus,gizli,özel,pribadi,ограниченный доступ,非公開,私享,私人,비공개,خاص,' +
-      'draft,scheduled,members only',
+      'particular,draft,scheduled,members only',
   ],
 ];
 
