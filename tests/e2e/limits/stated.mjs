@@ -34,7 +34,7 @@ export const STATED = [
   [/goal title$/, text('LEDGER_GOAL_MAX')],
   [/ title$/, text(140, characters)],
   [/schedule\S* description$/, text('EVENT_DESCRIPTION_MAX', characters)],
-  [/(details|collections\S*) description$/, text('DETAILS_DESCRIPTION_POINTS', characters)],
+  [/(details|imports|collections\S*) description$/, text('DETAILS_DESCRIPTION_POINTS', characters)],
   [/ description$/, text('ACCOUNT_DESCRIPTION_MAX')],
   [/^POST .* category$/, text('ACCOUNT_CATEGORY_MAX')],
   [/^POST .* language$/, word('ACCOUNT_LANGUAGE_MAX')],

@@ -230,6 +230,22 @@ static void tally__follows_an_upload(void **state)
     assert_int_equal(read_as("owner").all.announced, 0);
 }
 
+static void tally__adds_a_converted_upload_as_a_scan_would(void **state)
+{
+    struct storage_use scanned;
+    (void)state;
+    OK(feed_upload(&f, FEED_BROADCAST, 1));
+    OK(feed_upload_piece(&f, 0, 1));
+    f.worker = f.next;
+    OK(feed_task(&f, TASK_UPLOAD, TASK_CLAIM, 0));
+    OK(feed_upload_segment(&f, 0));
+    assert_int_equal(read_as("owner").own.stored, 0);
+    OK(feed_upload_end(&f, UPLOAD_CONVERTED));
+    OK(storage_use_ended(f.views, FEED_CHANNEL, &scanned));
+    assert_true(scanned.stored > 0);
+    assert_int_equal(read_as("owner").own.stored, scanned.stored);
+}
+
 /* --- Room --- */
 
 static const struct storage_report unlimited = {.channel_left = STORAGE_UNLIMITED,
@@ -494,6 +510,7 @@ int main(void)
         T(eviction__of_what_never_returns_is_only_for_a_disk),
         T(tally__follows_a_broadcast_that_begins_later),
         T(tally__follows_an_upload),
+        T(tally__adds_a_converted_upload_as_a_scan_would),
         cmocka_unit_test(room__of_an_account_counts_all_its_bytes),
         cmocka_unit_test(room__is_left_for_others_by_any_announcements),
         cmocka_unit_test(room__of_a_full_site_is_made_only_from_own_video),
