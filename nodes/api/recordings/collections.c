@@ -3,7 +3,10 @@
 
 #include <assert.h>
 #include <inttypes.h>
+#include <string.h>
 
+#include "base/bytes.h"
+#include "net/digest.h"
 #include "nodes/api/budget/budget.h"
 #include "nodes/api/limits.h"
 #include "nodes/api/recordings/bulk.h"
@@ -45,11 +48,42 @@ static void reply_edited(struct api_request *req, const Weir__CollectionEdit *m)
     api_reply(req, m->creates ? 201 : 200, texts);
 }
 
+/* A source always gives the same id, so the fold refuses its second collection. Stored collections
+ * depend on this formula. 0: the request was answered. */
+static uint64_t id_of_source(struct api_request *req, const char *source)
+{
+    char text[sizeof(req->name) + UPLOAD_SOURCE_MAX];
+    uint8_t hash[DIGEST_SHA256_SIZE];
+    if (!upload_source_valid(source)) {
+        API_MALFORMED(req, "source", "expected ASCII without blanks, such as youtube:ID");
+        return 0;
+    }
+    const size_t name_size = strlen(req->name) + 1;
+    const size_t source_len = strnlen(source, UPLOAD_SOURCE_MAX);
+    memcpy(text, req->name, name_size);
+    memcpy(text + name_size, source, source_len);
+    if (!digest_sha256(text, name_size + source_len, hash)) {
+        (void)api_check(req, WEIR_ENOMEM, "collection");
+        return 0;
+    }
+    struct cursor c;
+    cursor_init(&c, hash, sizeof(hash));
+    return cursor_be64(&c) | 1;
+}
+
+static uint64_t new_id(struct api_request *req)
+{
+    if (api_has(req, "source")) {
+        return id_of_source(req, api_text(req, "source"));
+    }
+    return env_random_u64(req->node->env) | 1;
+}
+
 static void edit_collection(struct api_request *req)
 {
     Weir__CollectionEdit m = WEIR__COLLECTION_EDIT__INIT;
     m.creates = req->id[0] == '\0';
-    m.id = m.creates ? env_random_u64(req->node->env) | 1 : node_id_parse(req->id);
+    m.id = m.creates ? new_id(req) : node_id_parse(req->id);
     if (m.creates || api_has(req, "title")) {
         m.which |= COLLECTION_TITLE;
         m.title = api_line(req, api_text(req, "title"));
@@ -64,8 +98,12 @@ static void edit_collection(struct api_request *req)
         !require_collections(req)) {
         return;
     }
+    uint64_t accepted = ACCEPT(LIMIT);
+    if (m.creates && api_has(req, "source")) {
+        accepted |= ACCEPT(EXISTS);
+    }
     if (budget_charge_text(req, weir__collection_edit__get_packed_size(&m)) &&
-        api_submit(req, "collection", VIEW_LIFECYCLE, req->name, &m.base, ACCEPT(LIMIT))) {
+        api_submit(req, "collection", VIEW_LIFECYCLE, req->name, &m.base, accepted)) {
         reply_edited(req, &m);
     }
 }
@@ -178,7 +216,8 @@ static void delete_videos(struct api_request *req)
 
 const struct endpoint api_collections[] = {
     API_ROW("POST", "/api/channels/NAME/collections", API_EDITOR, AT_HOME, PURGES, edit_collection,
-            TAKES(REQUIRED("title", TEXT, TITLE_LIMITS), DESCRIPTION_FIELD, POSITION_FIELD),
+            TAKES(REQUIRED("title", TEXT, TITLE_LIMITS), DESCRIPTION_FIELD, POSITION_FIELD,
+                  OPTIONAL("source", STRING, .min = 1, .max = UPLOAD_SOURCE_MAX)),
             "201 CollectionTexts", "creates a collection", .pass = true, .limit = LIMIT_VIDEO_EDITS,
             .scopes = "videos"),
     API_ROW("PUT", "/api/channels/NAME/collections/ID", API_EDITOR, AT_HOME, PURGES,

@@ -156,6 +156,20 @@ test('a collection has its own order, and skips what a viewer may not watch', as
   await everywhere(titles('club'), ['Season 1']);
 });
 
+test('a source has one collection, whatever its title', async () => {
+  const create = (title, source) => club.ask('POST', '/collections', { title, source });
+  const made = await club.must('POST', '/collections', { title: 'Tours', source: 'old:list/1' });
+  assert.equal(made.collection, '806b7221708734e5', 'later releases must find it again');
+  await club.must('PUT', `/collections/${made.collection}`, { title: 'Trips' });
+  const again = await club.must('POST', '/collections', { title: 'Tours', source: 'old:list/1' });
+  assert.deepEqual(again, { ...made, title: 'Trips' });
+  const other = await club.must('POST', '/collections', { title: 'Trips', source: 'old:list/2' });
+  assert.notEqual(other.collection, made.collection);
+  assert.equal((await create('Tours', 'with blank')).status, 400);
+  for (const { collection } of [made, other])
+    await club.must('DELETE', `/collections/${collection}`);
+});
+
 test('an editor replaces the chapters of an upload', async () => {
   const put = (...chapters) => club.ask('PUT', `/broadcasts/${ids.A}/chapters`, { chapters });
   const read = async (server) => {

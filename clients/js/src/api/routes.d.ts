@@ -151,8 +151,8 @@ export interface Routes {
     style?: 'action' | 'announcement' }, A.PostedMessage];
   'POST /api/channels/*/clips': [{ title: string; broadcast?: string; seconds?: number;
     from_ms?: number; to_ms?: number }, A.Clip];
-  'POST /api/channels/*/collections': [{ title: string; description?: string; position?: number },
-    A.CollectionTexts];
+  'POST /api/channels/*/collections': [{ title: string; description?: string; position?: number;
+    source?: string }, A.CollectionTexts];
   'POST /api/channels/*/collections/*/videos': [{ broadcasts: Array<string>; before?: string },
     A.BulkResult];
   'POST /api/channels/*/cut': [{ broadcast?: string; seconds?: number; from_ms?: number;
