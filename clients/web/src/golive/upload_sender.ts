@@ -21,6 +21,8 @@ export interface Sending {
 }
 
 export const sendings = signal<Sending[]>([]);
+/** The channels to which this tab is sending an import. */
+export const importing = signal<string[]>([]);
 let queue = Promise.resolve();
 
 function update(s: Sending, change: Partial<Sending>): void {

@@ -10,7 +10,7 @@ import { t } from '../text';
 import { size } from '../storage/size';
 import { refusalOf, refusalText } from './upload_refusal';
 import { UploadReview } from './upload_review';
-import { forget, send, sendings, type Sending } from './upload_sender';
+import { forget, importing, send, sendings, type Sending } from './upload_sender';
 
 const LIST_MS = 2000;
 // Systems know no media type for many of these extensions.
@@ -37,10 +37,14 @@ function statusOfSending({ file, sent, state, failure }: Sending): Status {
   return { text, share: sent / (file.size || 1) };
 }
 
-function statusOfUpload(upload: Upload, mayClose: boolean): Status {
+function statusOfUpload(upload: Upload, mayClose: boolean, isImporting: boolean): Status {
   const { state, offset, length, percent } = upload;
   const converting = mayClose ? t.uploadConverting : t.uploadConvertingInQueue;
-  if (state === 'receiving') return { text: t.uploadIncomplete, share: offset / length };
+  if (state === 'receiving') {
+    const isSent = isImporting && upload.source !== undefined;
+    const text = isSent ? t.uploadSent(size(offset), size(length)) : t.uploadIncomplete;
+    return { text, share: offset / length };
+  }
   if (state !== 'refused') return { text: converting(percent), share: percent / 100 };
   return { text: refusalText(refusalOf(upload)) };
 }
@@ -117,6 +121,8 @@ export function Uploads({ channel, changed, deleteRecording }: Props) {
     .filter((u) => !own.some((s) => s.id === u.upload))
     .sort((a, b) => a.created_ms - b.created_ms);
   const count = own.length + others.length;
+  const isImporting = importing.value.includes(channel);
+  const mayClose = !isImporting && own.every((s) => s.failure);
   useEffect(() => (count > 0 ? changed : undefined), [count]);
   const remove = async (id?: string, sending?: Sending) => {
     if (sending) forget(sending);
@@ -167,10 +173,7 @@ export function Uploads({ channel, changed, deleteRecording }: Props) {
             <Row
               key={u.upload}
               title={u.title || channel}
-              {...statusOfUpload(
-                u,
-                own.every((s) => s.failure),
-              )}
+              {...statusOfUpload(u, mayClose, isImporting)}
               remove={() => void remove(u.upload)}
             />
           ))}

@@ -1,7 +1,7 @@
 // The import of a channel in this tab. It goes on while the user visits other screens.
 import { signal } from '@preact/signals';
 import { keepOpen } from '../app/keep_open';
-import { hostFor } from '../golive/upload_sender';
+import { hostFor, importing } from '../golive/upload_sender';
 import { askUnchecked } from '../net/api';
 import type { Choices, Video } from './read';
 import type { Reading } from './reading';
@@ -91,12 +91,16 @@ export class Session {
     this.run.value = run;
   }
 
-  /** Keeps the device awake during a task of the run. */
+  /** During a task of the run, the device stays awake, and other screens know of it. */
   perform(task: Promise<void>): void {
     const over = new AbortController();
     keepOpen(over.signal);
+    importing.value = [...importing.peek(), this.channel];
     this.draw();
-    void task.finally(() => over.abort());
+    void task.finally(() => {
+      over.abort();
+      importing.value = importing.peek().filter((channel) => channel !== this.channel);
+    });
   }
 
   draw(): void {

@@ -28,6 +28,7 @@ function sentenceOf({ code, detail = '' }: Problem): string {
   if (code === 'shortened') return t.importShortened(partName(detail));
   if (code === 'missing_files') return t.importMissingFiles(Number(detail));
   if (code === 'bad_row') return t.importBadRow(detail);
+  if (code === 'damaged' && detail) return t.importDamagedRow(detail);
   if (code === 'bad_date') return t.importBadDate(isolated(detail));
   return t.importProblems[code] ?? t.unknownProblem;
 }

@@ -34,6 +34,17 @@ test('videos without a file, in the trash or of another channel are not selected
   assert.deepEqual(selectedIn(rows(channels, { oldChannel: 'b' })), ['v:1']);
 });
 
+test('a video that is missing among published ones needs attention', () => {
+  const videos = [0, 1, 2].map((n) => videoOf(n, { dateMs: n }));
+  const all = rows(videos, { known: { 'v:1': { state: 'done', draft: false } } });
+  assert.deepEqual(all.map(needsAttention), [true, false, false]);
+});
+
+test('the report names the export’s own problems', () => {
+  const [, row] = reportOf([], String, [{ code: 'damaged', file: 'videos.csv', detail: '7' }]);
+  assert.deepEqual(row, ['', '', '', '', '', 'videos.csv: Entry 7 is damaged, and is skipped.']);
+});
+
 test('only what the channel lacks needs storage', () => {
   const known = { 'v:0': { state: 'done' }, 'v:1': { state: 'receiving' } };
   const totals = totalsOf(rows(videosUpTo(5000, { file: fileOf('a', 'xx') }), { known }));

@@ -188,6 +188,50 @@ test('a refused detail or thumbnail is reported, and the video arrives', async (
   assert.equal(site.videoOf('v:0').extras.thumbnail, 'image');
 });
 
+test('a repeat replaces no thumbnail or captions of the owner, also in the same tab', async (t) => {
+  const { site, finish, imported } = setUp(t);
+  site.intercept = (request) =>
+    request.startsWith('PUT') ? [413, { error: 'log_full' }] : undefined;
+  const run = await imported([videoOf(0, EXTRAS)]);
+  site.intercept = () => undefined;
+  const video = site.videoOf('v:0');
+  video.extras = { thumbnail: 'own', en: 'own' };
+  await finish(run.send(true));
+  assert.deepEqual(video.extras, { thumbnail: 'own', en: 'own' });
+  assert.deepEqual(video.pending, ['collections', 'audience']);
+});
+
+test('a track that can never arrive does not bring deleted ones back', async (t) => {
+  const { site, imported } = setUp(t);
+  site.intercept = (request) => (request.endsWith('/de') ? [400, { error: 'format' }] : undefined);
+  const captions = [...EXTRAS.captions, { language: 'de', file: fileOf('de.vtt', 'bad') }];
+  const videos = [videoOf(0, { captions, problems: [{ code: 'no_captions', file: 'a.ass' }] })];
+  await imported(videos);
+  site.videoOf('v:0').extras = {};
+  const second = await imported(videos);
+  assert.deepEqual(site.videoOf('v:0').extras, {});
+  assert.match(reportIn(second)[1][5], /^a.ass: /);
+});
+
+test('an erased video is reported so, and is not sent again by a retry', async (t) => {
+  const { site, finish, imported } = setUp(t);
+  const run = await imported(videosUpTo(2));
+  site.videos.delete(site.videoOf('v:0').id);
+  await finish(run.abandon());
+  await finish(run.send(true));
+  assert.deepEqual([reportIn(run)[1][4], site.videos.size], ['erased', 1]);
+});
+
+test('a playlist that the owner has unticked stays so', async (t) => {
+  const { site, finish, imported, published } = setUp(t);
+  const playlists = [playlistOf('Unwanted', [0])];
+  const run = await imported(videosUpTo(1), playlists);
+  run.ticks.set(playlists[0].source, false);
+  await finish(run.publish(true));
+  await published(videosUpTo(2), playlists);
+  assert.deepEqual(site.contents, []);
+});
+
 test('a refusal that concerns all videos ends the import at once', async (t) => {
   const { site, imported } = setUp(t);
   site.intercept = (request) =>
@@ -240,8 +284,9 @@ test('a later export adds its new videos in place, and undoes nothing', async (t
 test('a long playlist keeps its order, and playlists with one title stay apart', async (t) => {
   const { site, published } = setUp(t);
   const backwards = [...Array(230).keys()].reverse();
-  await published(videosUpTo(230), [playlistOf('Best', backwards), playlistOf('Best', [0])]);
-  const later = [playlistOf('Best', [...backwards, 231]), playlistOf('Best', [230, 0])];
+  const namesake = (numbers) => ({ ...playlistOf('Best', numbers), source: 'list:other' });
+  await published(videosUpTo(230), [playlistOf('Best', backwards), namesake([0])]);
+  const later = [playlistOf('Best', [...backwards, 231]), namesake([230, 0])];
   await published(videosUpTo(232), later);
   assert.deepEqual(site.contents, [
     ['Best', sourcesOf([...backwards, 231])],

@@ -117,6 +117,7 @@ export class SimulatedSite {
       'GET /uploads/ID': () => [200, uploadOf(video)],
       'PATCH /uploads/ID': () => this.#append(video, body),
       'DELETE /uploads/ID': () => [200, { deleted: isOpen(video) && this.videos.delete(id) }],
+      'GET /broadcasts/ID': () => [200, { has_own_thumbnail: 'thumbnail' in video.extras }],
       'GET /broadcasts/ID/captions': () => [
         200,
         { captions: Object.keys(video.extras).map((language) => ({ language })) },
@@ -124,7 +125,6 @@ export class SimulatedSite {
       'PUT /bulk/audience': () =>
         each((v) => Object.assign(v, { draft: false, audience: body.audience })),
       'POST /bulk/trash': () => each((v) => (v.state = 'trashed')),
-      'GET /collections': () => pageOf('collections', [...this.collections.values()], query),
       'POST /collections': () => this.#createCollection(body),
       'POST /collections/ID/videos': () => this.#collect(this.collections.get(id), body),
       'GET /broadcasts': () => {
@@ -160,9 +160,11 @@ export class SimulatedSite {
     return [204];
   }
 
-  #createCollection({ title }) {
+  #createCollection({ title, source }) {
+    const known = [...this.collections.values()].find((one) => one.source === source);
+    if (known) return [201, { collection: known.collection }];
     const collection = String(++this.#lastId);
-    this.collections.set(collection, { collection, title, ids: [] });
+    this.collections.set(collection, { collection, title, source, ids: [] });
     return [201, { collection }];
   }
 

@@ -27,7 +27,7 @@ export const videosUpTo = (count, more) => [...Array(count).keys()].map((n) => v
 export const sourcesOf = (numbers) => numbers.map((n) => `v:${n}`);
 
 export const playlistOf = (title, numbers, privacy = 'public') => ({
-  source: `list:${title} ${numbers[0]}`,
+  source: `list:${title}`,
   title,
   description: '',
   privacy,

@@ -5,19 +5,37 @@ import { me } from '../../app/session';
 import { ask, type AudienceSettings } from '../../net/api';
 import { SlicedRows } from '../../parts/sliced_rows';
 import { t } from '../../text';
-import { Note } from '../parts';
+import { Note, Unavailable } from '../parts';
 import { audienceOf, AUDIENCES, isPublishable } from '../run/audiences';
-import type { Offer } from '../run/collections';
+import { isPending, type Offer } from '../run/collections';
 import { hasArrived, type Item } from '../run/item';
 import type { Run } from '../run/run';
 import type { Session } from '../session';
 
-/** A video's own audience replaces the channel's. */
-function ChannelNote({ channel }: { channel: string }) {
-  const path = `/api/channels/${channel}/audience`;
-  const { value } = useLoaded(() => ask<AudienceSettings>('GET', path), path);
-  if (!value?.ok || value.value.audience === 'public') return null;
-  return <Note isWarning>{t.importChannelAudience(t.audiences[value.value.audience]!)}</Note>;
+/** A video's own audience replaces the channel's, so the owner must see a narrower one first. */
+function Confirmation(props: { channel: string; count: number; publish: () => void }) {
+  const path = `/api/channels/${props.channel}/audience`;
+  const { value, again } = useLoaded(() => ask<AudienceSettings>('GET', path), path);
+  if (!value?.ok) return <Unavailable answer={value} again={again} />;
+  const { audience } = value.value;
+  return (
+    <>
+      {audience !== 'public' && (
+        <Note isWarning>{t.importChannelAudience(t.audiences[audience]!)}</Note>
+      )}
+      <MainButton label={t.publishDrafts(props.count)} act={props.publish} />
+    </>
+  );
+}
+
+function MainButton({ label, act }: { label: string; act: () => void }) {
+  return (
+    <p>
+      <button type="button" class="btn main" onClick={act}>
+        {label}
+      </button>
+    </p>
+  );
 }
 
 function Audiences({ drafts }: { drafts: Item[] }) {
@@ -37,8 +55,10 @@ function Audiences({ drafts }: { drafts: Item[] }) {
 function Offers({ offers, tick }: { offers: Offer[]; tick: (offer: Offer) => void }) {
   const chosen = offers.filter((offer) => offer.isChosen).length;
   const hasHidden = offers.some(({ playlist }) => playlist.privacy !== 'public');
+  // An earlier import has offered it, and the owner may have declined or deleted it.
+  const hasOld = offers.some(({ isChosen, items }) => isChosen && !items.every(isPending));
   return (
-    <details open={hasHidden}>
+    <details open={hasHidden || hasOld}>
       <summary>{t.importCollections(chosen, offers.length)}</summary>
       <SlicedRows name="playlists" items={offers}>
         {(offer) => (
@@ -67,27 +87,23 @@ export function Publishing({ session, run }: { session: Session; run: Run; turn:
   const staying =
     run.items.filter((item) => hasArrived(item) && item.isDraft).length - drafts.length;
   const offers = run.offers();
+  const publish = () => session.perform(run.publish(publishes));
   const tick = ({ playlist, isChosen }: Offer) => {
     run.ticks.set(playlist.source, !isChosen);
     session.draw();
   };
   return (
     <>
+      {publishes && <p>{t.importAudiences}</p>}
       {publishes && <Audiences drafts={drafts} />}
-      {publishes && <ChannelNote channel={session.channel} />}
       {!isOwner && drafts.length > 0 && <Note>{t.importOwnerPublishes}</Note>}
       {staying > 0 && <Note>{t.importStayDrafts(staying)}</Note>}
       {offers.length > 0 && <Offers offers={offers} tick={tick} />}
-      {(publishes || offers.some((offer) => offer.isChosen)) && (
-        <p>
-          <button
-            type="button"
-            class="btn main"
-            onClick={() => session.perform(run.publish(publishes))}
-          >
-            {publishes ? t.publishDrafts(drafts.length) : t.importCreateCollections}
-          </button>
-        </p>
+      {publishes && (
+        <Confirmation channel={session.channel} count={drafts.length} publish={publish} />
+      )}
+      {!publishes && offers.some((offer) => offer.isChosen) && (
+        <MainButton label={t.importCreateCollections} act={publish} />
       )}
     </>
   );

@@ -1,12 +1,13 @@
 // What has become of each video.
 import { t } from '../../text';
-import type { Video } from '../read';
+import type { Choices, Problem, Video } from '../read';
 import { remarksOf } from '../review/row_texts';
 import type { Row } from '../review/rows';
 import { hasArrived, type Item } from '../run/item';
 import { failureOf, lossesOf, problemText } from '../wording';
 
-export type Outcome = 'published' | 'draft' | 'trashed' | 'unfinished' | 'failed' | 'skipped';
+export type Outcome =
+  'published' | 'draft' | 'trashed' | 'erased' | 'unfinished' | 'failed' | 'skipped';
 
 export interface Entry {
   video: Video;
@@ -14,26 +15,31 @@ export interface Entry {
   /** If the video can be watched. */
   broadcast?: string;
   remarks: string[];
+  /** The owner should act on it. */
+  isUrgent?: boolean;
 }
 
 const HEADER = ['old_url', 'new_url', 'title', 'source', 'result', 'notes'];
+/** They also hold for a video of an earlier run, whose report nobody may have seen. */
+const ABOUT_DETAILS = ['shortened', 'bad_date', 'no_thumbnail', 'no_captions'];
 const ISOLATES = /[\u2068\u2069]/g;
 
 function outcomeOf(item: Item): Outcome {
   if (hasArrived(item)) return item.isDraft ? 'draft' : 'published';
-  return item.state === 'failed' || item.state === 'trashed' ? item.state : 'unfinished';
+  const { state } = item;
+  return state === 'failed' || state === 'trashed' || state === 'erased' ? state : 'unfinished';
 }
 
-export function entryOfItem(item: Item): Entry {
+function entryOfItem(item: Item, pairs: Choices['pairs']): Entry {
   const { video } = item;
+  const outcome = outcomeOf(item);
+  const isUnchecked = outcome === 'draft' && item.isNew && Boolean(pairs?.[video.source]);
+  const problems = video.problems.filter(({ code }) => item.isNew || ABOUT_DETAILS.includes(code));
   const failure = failureOf(item);
-  const problems = item.isNew ? video.problems.map(problemText) : [];
-  return {
-    video,
-    outcome: outcomeOf(item),
-    broadcast: hasArrived(item) ? item.broadcast : undefined,
-    remarks: failure ? [failure] : [...lossesOf(item), ...problems],
-  };
+  const remarks = failure ? [failure] : [...lossesOf(item), ...problems.map(problemText)];
+  if (isUnchecked) remarks.unshift(t.importPairedByHand);
+  const broadcast = hasArrived(item) ? item.broadcast : undefined;
+  return { video, outcome, broadcast, remarks, isUrgent: isUnchecked || outcome === 'failed' };
 }
 
 /** A video of an earlier import has its new URL, even if it was not selected now. */
@@ -52,20 +58,31 @@ function entryOfRow(row: Row): Entry {
   };
 }
 
-/** Failures come first, and then what has remarks. */
-export function entriesOf(items: Item[], skipped: Row[]): Entry[] {
-  const rankOf = (entry: Entry) =>
-    entry.outcome === 'failed' ? 2 : Math.min(entry.remarks.length, 1);
-  const entries = [...items.map(entryOfItem), ...skipped.map(entryOfRow)];
+/** Urgent ones come first, and then what has remarks. */
+export function entriesOf(items: Item[], skipped: Row[], pairs?: Choices['pairs']): Entry[] {
+  const rankOf = (entry: Entry) => (entry.isUrgent ? 2 : Math.min(entry.remarks.length, 1));
+  const entries = [...items.map((item) => entryOfItem(item, pairs)), ...skipped.map(entryOfRow)];
   return entries.sort((a, b) => rankOf(b) - rankOf(a));
 }
 
 /** Scripts make redirects of it, so the header and the results are the same in all languages. */
-export function reportOf(entries: Entry[], urlOf: (broadcast: string) => string): string[][] {
+export function reportOf(
+  entries: Entry[],
+  urlOf: (broadcast: string) => string,
+  problems: Problem[] = [],
+): string[][] {
   const rowsOf = ({ video, outcome, broadcast, remarks }: Entry) => {
     const notes = remarks.join(' ').replace(ISOLATES, '');
     const rest = [broadcast ? urlOf(broadcast) : '', video.title, video.source, outcome, notes];
     return (video.oldUrls.length > 0 ? video.oldUrls : ['']).map((url) => [url, ...rest]);
   };
-  return [HEADER, ...entries.flatMap(rowsOf)];
+  const rowOfProblem = (problem: Problem) => [
+    '',
+    '',
+    '',
+    '',
+    '',
+    problemText(problem).replace(ISOLATES, ''),
+  ];
+  return [HEADER, ...problems.map(rowOfProblem), ...entries.flatMap(rowsOf)];
 }

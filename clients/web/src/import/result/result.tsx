@@ -7,7 +7,8 @@ import { SlicedRows } from '../../parts/sliced_rows';
 import { t } from '../../text';
 import { videoLink } from '../../videos/links';
 import { Deletion } from '../../videos/manage/deletion';
-import { Note, Remarks } from '../parts';
+import { ExportProblems, Note, Remarks } from '../parts';
+import { isQuestion } from '../review/questions';
 import { needsExtras } from '../run/extras';
 import { hasArrived, type Item } from '../run/item';
 import type { Run } from '../run/run';
@@ -24,8 +25,11 @@ interface Props {
 function summaryOf(run: Run, entries: Entry[]): string {
   const arrived = run.items.filter(hasArrived);
   const imported = arrived.filter((item) => item.isNew).length;
-  const counts: Record<string, number> = { existing: arrived.length - imported };
-  for (const outcome of ['published', 'failed', 'unfinished', 'skipped', 'trashed']) {
+  const counts: Record<string, number> = {
+    existing: arrived.length - imported,
+    incomplete: arrived.filter((item) => item.losses.length > 0).length,
+  };
+  for (const outcome of ['published', 'failed', 'unfinished', 'skipped', 'trashed', 'erased']) {
     counts[outcome] = entries.filter((entry) => entry.outcome === outcome).length;
   }
   const others = Object.entries(counts).filter(([, count]) => count > 0);
@@ -96,9 +100,11 @@ function EntryRow({ channel, entry }: { channel: string; entry: Entry }) {
 function Report(props: Props) {
   const { session, run, turn } = props;
   const { channel } = session;
-  const entries = useMemo(() => entriesOf(run.items, session.skipped), [run, turn]);
+  const { archive, choices } = session.reading.value!;
+  const problems = archive.problems.filter((problem) => !isQuestion(problem));
+  const entries = useMemo(() => entriesOf(run.items, session.skipped, choices.pairs), [run, turn]);
   const urlOf = (id: string) => location.origin + videoLink(channel, id);
-  const save = () => saveCsv(`import-${channel}.csv`, reportOf(entries, urlOf));
+  const save = () => saveCsv(`import-${channel}.csv`, reportOf(entries, urlOf, problems));
   return (
     <>
       <p class="num" role="status">
@@ -110,6 +116,7 @@ function Report(props: Props) {
           <bdi>{title}</bdi>: {t.bulkErrors[why.code] ?? explain(why)}
         </Note>
       ))}
+      <ExportProblems problems={problems} />
       <Publishing {...props} />
       <div class="row wrap">
         <Continuation {...props} />

@@ -4,26 +4,20 @@ import { useLoaded } from '../../app/hooks';
 import { me } from '../../app/session';
 import { ask } from '../../net/api';
 import type { AccountStorage, Import, Result, StorageUse, UploadList } from '../../net/api';
-import { NoAnswer } from '../../parts/empty';
 import { SelectField } from '../../parts/field';
-import { List } from '../../parts/list';
-import { Problem } from '../../parts/problem';
-import { Pager, pagesAt, useSlices } from '../../parts/use_list';
+import { Pager, pagesAt } from '../../parts/use_list';
 import { size } from '../../storage/size';
 import { t } from '../../text';
 import { FileButton, ReadersProblem } from '../choose';
-import { Note } from '../parts';
+import { ExportProblems, Note, Unavailable } from '../parts';
 import type { Archive, Video } from '../read';
 import type { Reading } from '../reading';
 import type { Session } from '../session';
-import { problemText } from '../wording';
 import { Pairing } from './pairing';
 import { hasOpenQuestions, isQuestion, Questions } from './questions';
 import { roomNotes, type Limits } from './room';
 import { needsAttention, rowsOf, totalsOf, type Row } from './rows';
 import { ReviewTable } from './table';
-
-const PROBLEMS_AT_ONCE = 5;
 
 interface Facts {
   imports: Map<string, Import>;
@@ -49,21 +43,6 @@ async function loadFacts(channel: string): Promise<Result<Facts>> {
     maxBytes: uploads.value.max_bytes,
   };
   return { ok: true, value: { imports: new Map(all.map((one) => [one.source, one])), limits } };
-}
-
-function ArchiveProblems({ archive }: { archive: Archive }) {
-  const problems = archive.problems.filter((problem) => !isQuestion(problem));
-  return (
-    <List list={useSlices('import problems', problems, PROBLEMS_AT_ONCE)} empty={null}>
-      {(shown) =>
-        shown.map((problem, i) => (
-          <Note key={i} isWarning>
-            {problemText(problem)}
-          </Note>
-        ))
-      }
-    </List>
-  );
 }
 
 function OldChannel({ session, archive }: { session: Session; archive: Archive }) {
@@ -107,15 +86,16 @@ function Plan({ session, reading, facts }: { session: Session; reading: Reading;
   const selection = { ticks: session.ticks.value, oldChannel: session.oldChannel.value };
   const rows = rowsOf(reading, facts.imports, selection);
   const totals = totalsOf(rows);
-
+  const gaps = rows.filter((row) => row.isGap && row.isSelected).length;
   const lacking = rows.filter((row) => !row.isImportable && !row.video.file).length;
   const isWaiting = hasOpenQuestions(reading);
   return (
     <>
-      <ArchiveProblems archive={reading.archive} />
+      <ExportProblems problems={reading.archive.problems.filter((one) => !isQuestion(one))} />
       <Questions session={session} reading={reading} />
       <OldChannel session={session} archive={reading.archive} />
       {lacking > 0 && <Note isWarning>{t.importWithoutFile(lacking)}</Note>}
+      {gaps > 0 && <Note isWarning>{t.importGaps(gaps)}</Note>}
       {roomNotes(facts.limits, totals).map(({ text, isWarning }) => (
         <Note key={text} isWarning={isWarning}>
           {text}
@@ -143,19 +123,6 @@ function Plan({ session, reading, facts }: { session: Session; reading: Reading;
   );
 }
 
-function Unavailable({ facts, again }: { facts?: Result<Facts>; again: () => void }) {
-  if (!facts || facts.ok) return <p class="muted">{t.loading}</p>;
-  if (facts.code === 'no_answer') return <NoAnswer again={again} />;
-  return (
-    <>
-      <Problem why={facts} />
-      <button type="button" class="btn list-more" onClick={again}>
-        {t.tryNow}
-      </button>
-    </>
-  );
-}
-
 export function Review({ session }: { session: Session }) {
   const reading = session.reading.value;
   const { value: facts, again } = useLoaded(() => loadFacts(session.channel), session.channel);
@@ -171,7 +138,7 @@ export function Review({ session }: { session: Session }) {
       {facts?.ok && reading ? (
         <Plan session={session} reading={reading} facts={facts.value} />
       ) : (
-        <Unavailable facts={facts} again={again} />
+        <Unavailable answer={facts} again={again} />
       )}
     </>
   );

@@ -9,8 +9,11 @@ import type { Row } from './rows';
 export const audienceText = (video: Video) => t.audiences[audienceOf(video) ?? ''] ?? t.uploadDraft;
 export const dateText = ({ dateMs }: Video) => (dateMs === undefined ? '' : dateOnly(dateMs));
 
-export function remarksOf({ video, known, isLoose }: Row): string[] {
+export function remarksOf({ video, known, isLoose, isGap }: Row): string[] {
   if (known?.state === 'trashed') return [t.importInTrash];
   if (known && known.state !== 'receiving') return [t.importExists];
-  return [...(isLoose ? [t.importLoose] : []), ...video.problems.map(problemText)];
+  const remarks = video.problems.map(problemText);
+  if (isLoose) remarks.unshift(t.importLoose);
+  if (isGap) remarks.unshift(t.importGap);
+  return remarks;
 }

@@ -9,6 +9,8 @@ export interface Row {
   known?: Import;
   /** A file that belongs to no video of the export. Only the owner selects those. */
   isLoose: boolean;
+  /** It is missing among published videos, so the owner may have erased it on purpose. */
+  isGap: boolean;
   isImportable: boolean;
   isSelected: boolean;
   /** The owner can name its file, or has done so. */
@@ -28,13 +30,17 @@ export function rowsOf(
   imports: Map<string, Import>,
   { ticks, oldChannel }: Selection,
 ): Row[] {
+  const newestMs = archive.videos
+    .filter((video) => imports.get(video.source)?.draft === false)
+    .reduce((most, { dateMs }) => Math.max(most, dateMs ?? -Infinity), -Infinity);
   const rowOf = (video: Video, isLoose: boolean): Row => {
     const known = imports.get(video.source);
     const isImportable = known?.state !== 'trashed' && (hasAllBytes(known) || Boolean(video.file));
     const isSelected = isImportable && (ticks.get(video.source) ?? !isLoose);
     const mayFindFile = !video.file && loose.length > 0 && !hasAllBytes(known);
     const isPairable = mayFindFile || choices.pairs?.[video.source] !== undefined;
-    return { video, known, isLoose, isImportable, isSelected, isPairable };
+    const isGap = isImportable && !known && (video.dateMs ?? Infinity) < newestMs;
+    return { video, known, isLoose, isGap, isImportable, isSelected, isPairable };
   };
   const videos = archive.videos.filter((video) => !oldChannel || video.channel === oldChannel);
   // Copies of one file have one source.
@@ -42,8 +48,8 @@ export function rowsOf(
   return [...videos.map((video) => rowOf(video, false)), ...files.map((file) => rowOf(file, true))];
 }
 
-export function needsAttention({ video, known, isLoose, isPairable }: Row): boolean {
-  return !hasAllBytes(known) && (isLoose || isPairable || video.problems.length > 0);
+export function needsAttention({ video, known, isLoose, isGap, isPairable }: Row): boolean {
+  return !hasAllBytes(known) && (isLoose || isGap || isPairable || video.problems.length > 0);
 }
 
 export interface Totals {

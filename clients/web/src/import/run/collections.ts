@@ -1,5 +1,4 @@
-// Turns playlists into collections. A collection has no source, so a repeat finds it by its title.
-import type { Refused, Result } from 'weir-client/api/exchange';
+// Turns playlists into collections.
 import type { Broadcast, BulkResult, CollectionTexts } from 'weir-client/api/generated';
 import type { Why } from '../../parts/problem';
 import type { Collection as Playlist } from '../read';
@@ -16,12 +15,7 @@ export interface Offer {
   isWhole: boolean;
 }
 
-interface Target {
-  id: string;
-  members: Set<string>;
-}
-
-const isPending = (item: Item) => item.pending.includes('collections');
+export const isPending = (item: Item) => item.pending.includes('collections');
 
 /** A collection's title shows with its first video, so only public playlists are preselected. */
 export function offersOf(playlists: Playlist[], all: Item[], ticks: Map<string, boolean>): Offer[] {
@@ -51,87 +45,40 @@ function insertionsOf({ items, isWhole }: Offer, members: Set<string>) {
   return [...runs, { broadcasts, before: undefined }];
 }
 
-/** A node stores a title in this form. */
-const plain = (title: string) => title.normalize().replace(/\s+/g, ' ').trim();
-
-class Collector {
-  /** Those that other playlists have taken. */
-  private readonly taken = new Set<string>();
-  private existing: CollectionTexts[] | undefined;
-
-  constructor(
-    private readonly site: Site,
-    private readonly playlists: Playlist[],
-  ) {}
-
-  async fill(offer: Offer): Promise<Why | undefined> {
-    const target = await this.site.persist(() => this.findOrCreate(offer));
-    if (!target.ok) return target;
-    const { id, members } = target.value;
-    this.taken.add(id);
-    for (const { broadcasts: all, before } of insertionsOf(offer, members)) {
-      for (const broadcasts of inBulks(all)) {
-        const path = `/collections/${id}/videos`;
-        const answer = await this.site.ask<BulkResult>('POST', path, { broadcasts, before });
-        if (!answer.ok) return answer;
-        const failed = answer.value.failed.find(({ error }) => error !== 'not_found');
-        if (failed) return { status: 0, code: failed.error, message: failed.message };
-      }
+/** The nodes find an earlier collection by the playlist's source, whatever its title is now. */
+async function fill(site: Site, offer: Offer): Promise<Why | undefined> {
+  const { title, description, source } = offer.playlist;
+  const made = await site.ask<CollectionTexts>('POST', '/collections', {
+    title,
+    description,
+    source,
+  });
+  if (!made.ok) return made;
+  const id = made.value.collection;
+  const listPath = `/broadcasts?collection=${id}&personal=1&limit=100`;
+  const videos = await site.list<Broadcast>(listPath, 'broadcasts');
+  // Another node may not know a new collection yet.
+  if (!videos.ok && videos.status !== 404) return videos;
+  const members = new Set(videos.ok ? videos.value.map((video) => video.broadcast) : []);
+  for (const { broadcasts: all, before } of insertionsOf(offer, members)) {
+    for (const broadcasts of inBulks(all)) {
+      const path = `/collections/${id}/videos`;
+      const answer = await site.ask<BulkResult>('POST', path, { broadcasts, before });
+      if (!answer.ok) return answer;
+      const failed = answer.value.failed.find(({ error }) => error !== 'not_found');
+      if (failed) return { status: 0, code: failed.error, message: failed.message };
     }
-    return undefined;
   }
-
-  private async findOrCreate(offer: Offer): Promise<Result<Target>> {
-    const found = await this.find(offer);
-    if (found) return found;
-    const { title, description } = offer.playlist;
-    const body = { title, description };
-    const created = await this.site.askOnce<CollectionTexts>('POST', '/collections', body);
-    if (created.ok)
-      return { ok: true, value: { id: created.value.collection, members: new Set() } };
-    this.existing = undefined; // a request without a response may have created it
-    return created;
-  }
-
-  /** Among playlists with one title, each takes the collection that has most of its videos. */
-  private async find({ playlist, items }: Offer): Promise<Result<Target> | undefined> {
-    const refusal = await this.listExisting();
-    if (refusal) return refusal;
-    const isNamesake = (other: { title: string }) => plain(other.title) === plain(playlist.title);
-    const isOnlyOne = this.playlists.filter(isNamesake).length === 1;
-    let best: Target | undefined;
-    let mostShared = -1;
-    for (const { collection: id } of this.existing!.filter(isNamesake)) {
-      if (this.taken.has(id)) continue;
-      const path = `/broadcasts?collection=${id}&personal=1&limit=100`;
-      const videos = await this.site.list<Broadcast>(path, 'broadcasts');
-      if (!videos.ok) return videos;
-      const members = new Set(videos.value.map((video) => video.broadcast));
-      const shared = items.filter((item) => members.has(item.broadcast!)).length;
-      const mayBeIt = isOnlyOne || shared > 0 || members.size === 0;
-      if (mayBeIt && shared > mostShared) [best, mostShared] = [{ id, members }, shared];
-    }
-    return best && { ok: true, value: best };
-  }
-
-  private async listExisting(): Promise<Refused | undefined> {
-    if (this.existing) return undefined;
-    const path = '/collections?personal=1&limit=100';
-    const list = await this.site.list<CollectionTexts>(path, 'collections');
-    if (!list.ok) return list;
-    this.existing = list.value;
-    return undefined;
-  }
+  return undefined;
 }
 
 export async function fillCollections(site: Site, offers: Offer[]): Promise<Omission[]> {
-  const playlists = offers.map((offer) => offer.playlist);
-  const collector = new Collector(site, playlists);
   const chosen = offers.filter((offer) => offer.isChosen);
-  const finished = new Set(chosen.flatMap((offer) => offer.items));
+  // Also those of unticked playlists, so that a repeat does not tick them again.
+  const finished = new Set(offers.flatMap((offer) => offer.items));
   const omissions: Omission[] = [];
   for (const offer of chosen) {
-    const why = await collector.fill(offer);
+    const why = await fill(site, offer);
     if (site.isStopped) return omissions;
     if (!why) continue;
     omissions.push({ title: offer.playlist.title, why });

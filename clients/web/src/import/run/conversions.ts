@@ -12,6 +12,7 @@ function noteUpload(item: Item, upload: Upload): void {
   if (upload.state === 'refused') fail(item, refusalOf(upload));
   if (upload.state !== 'done') return;
   item.state = 'finishing';
+  item.isFresh = true;
   if (upload.warning) item.losses.push({ part: 'media' });
 }
 

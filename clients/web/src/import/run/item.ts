@@ -1,6 +1,6 @@
 // One video of an import.
 //
-//     waiting -> sending -> converting -> finishing -> done -> trashed
+//     waiting -> sending -> converting -> finishing -> done -> trashed -> erased
 //                   '-----------'-> failed
 //
 // `finishing` sends the thumbnail and the captions. The nodes keep each video's state and its
@@ -11,7 +11,7 @@ import type { Video } from '../read';
 import { inBulks, type Site, type Wait } from './site';
 
 export type State =
-  'waiting' | 'sending' | 'converting' | 'finishing' | 'done' | 'trashed' | 'failed';
+  'waiting' | 'sending' | 'converting' | 'finishing' | 'done' | 'trashed' | 'erased' | 'failed';
 
 /** A node's refusal, or the code of a file that can't be read. */
 export type Failure = Why | { unreadable: string };
@@ -30,6 +30,8 @@ export interface Item {
   broadcast?: string;
   /** It was not complete before this import. */
   isNew: boolean;
+  /** Its conversion has just ended, so nobody has given it a thumbnail or captions yet. */
+  isFresh?: boolean;
   isDraft: boolean;
   pending: ImportStep[];
   /** The length of its unfinished upload. */
@@ -58,13 +60,15 @@ const STATES = { receiving: 'waiting', converting: 'converting', trashed: 'trash
 /** Takes over what the nodes know of the video. A failure stays while they know nothing. */
 export function adopt(item: Item, known: Import | undefined): void {
   item.broadcast = known?.broadcast;
+  item.isFresh = false;
   item.isDraft = known?.draft ?? true;
   item.pending = known?.pending ?? [];
   item.length = known?.length;
   item.sent = known?.offset ?? 0;
   if (known?.state === 'done') item.state = 'done';
   else if (known) item.state = STATES[known.state];
-  else if (item.state !== 'failed') item.state = 'waiting';
+  else if (hasArrived(item) || item.state === 'trashed') item.state = 'erased';
+  else if (item.state !== 'failed' && item.state !== 'erased') item.state = 'waiting';
 }
 
 /** A repeat omits this step from now on, so it undoes nothing that the owner changes later. */

@@ -39,8 +39,11 @@ export class Run {
     this.items = videos.map(newItem);
   }
 
+  /** Waiting for its own conversions is an import's usual state, and needs no word. */
   get wait(): Wait | undefined {
-    return this.site?.wait ?? this.itemsIn('sending')[0]?.wait;
+    const ofFile = this.itemsIn('sending')[0]?.wait;
+    const isUsual = ofFile === 'limited' && this.itemsIn('converting').length > 0;
+    return this.site?.wait ?? (isUsual ? undefined : ofFile);
   }
 
   itemsIn(...states: State[]): Item[] {

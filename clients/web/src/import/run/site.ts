@@ -13,8 +13,11 @@ export interface Host {
   files: Pick<typeof Readers, 'openPieces' | 'readWhole'>;
 }
 
-/** `limited` waits for a limit of the site, and `interrupted` for a node. */
-export type Wait = 'limited' | 'interrupted';
+/**
+ * `limited` waits for a limit of the site, and `interrupted` for any node. `own_node` waits for the
+ * page's own address, because the pass for other nodes may change no audience.
+ */
+export type Wait = 'limited' | 'interrupted' | 'own_node';
 
 /** The most videos of one request. */
 const BULK_MAX = 200;
@@ -33,8 +36,12 @@ function endsImport({ status, code, failure }: Refused): boolean {
   return [401, 507].includes(status) || ['forbidden', 'uploads_off'].includes(code);
 }
 
-function isPassing(why: Refused): boolean {
-  return !endsImport(why) && (why.code === 'no_answer' || why.status === 429 || why.status >= 500);
+/** undefined: waiting would not help. */
+function waitAfter(why: Refused): Wait | undefined {
+  if (endsImport(why)) return undefined;
+  if (why.status === 429) return 'limited';
+  if (why.code === 'cookie_required') return 'own_node';
+  return why.code === 'no_answer' || why.status >= 500 ? 'interrupted' : undefined;
 }
 
 /** Paths are relative to the channel. After `stop`, each request fails at once. */
@@ -63,22 +70,16 @@ export class Site {
     if (endsImport(why)) this.stop(why);
   }
 
-  /** Only for requests whose repeat does no harm. */
-  ask<T>(method: string, path: string, body?: object): Promise<Result<T>> {
-    return this.persist(() => this.askOnce<T>(method, path, body));
-  }
-
-  askOnce<T>(method: string, path: string, body?: object): Promise<Result<T>> {
-    return this.host.ask<T>(method, `/api/channels/${this.host.channel}${path}`, body);
-  }
-
-  /** Repeats `attempt` until its result is final. */
-  async persist<T>(attempt: () => Promise<Result<T>>): Promise<Result<T>> {
+  /** Repeats the request until its result is final, so a repeat must do no harm. */
+  async ask<T>(method: string, path: string, body?: object): Promise<Result<T>> {
+    const url = `/api/channels/${this.host.channel}${path}`;
     for (let failures = 0; !this.isStopped; failures++) {
-      const result = await attempt();
-      if (!result.ok) this.stopIfFinal(result);
-      if (result.ok || !isPassing(result)) return result;
-      this.wait = result.status === 429 ? 'limited' : 'interrupted';
+      const result = await this.host.ask<T>(method, url, body);
+      if (result.ok) return result;
+      this.stopIfFinal(result);
+      const wait = waitAfter(result);
+      if (!wait) return result;
+      this.wait = wait;
       this.changed();
       await this.pause((result.retry_ms ?? 0) + backoffMs(PAUSES, failures));
       this.wait = undefined;
