@@ -1,6 +1,7 @@
 // Each kind of export arrives through the web app, on three nodes.
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -13,9 +14,10 @@ import { publish } from '../lib/stream.mjs';
 import { Receiver } from '../site/receiver.mjs';
 import { padded } from '../uploads/upload.mjs';
 import { clubAt, CONFIG } from './club.mjs';
-import { media, peertube, sampleVideos, SECRETS, takeout, ytdlp } from './exports.mjs';
-import { audienceOf } from './importer.mjs';
+import { media, peertube, SECRETS, takeout, ytdlp } from './exports.mjs';
+import { audienceOf, distinctVideos } from './importer.mjs';
 
+const GREY_STEP = 40;
 const PHONE = { viewport: { width: 390, height: 844 } };
 const folder = mkdtempSync(join(tmpdir(), 'weir-import-'));
 let site, cluster, mails, receiver;
@@ -43,18 +45,13 @@ after(async () => {
 
 /** Six videos have each privacy. The private playlist lists a public video. */
 function sample(count = 6) {
-  const videos = sampleVideos(count);
+  const videos = distinctVideos(count);
   const idsOf = (places) => places.map((place) => videos[place].id);
   const playlists = [
     { title: 'Season, first', videos: idsOf([1, 3, 2, 0]) },
     { title: 'Hidden plans', privacy: 'private', videos: idsOf([0]) },
   ];
   return { videos, playlists };
-}
-
-function countClicks() {
-  globalThis.clicks = 0;
-  addEventListener('pointerdown', () => globalThis.clicks++, true);
 }
 
 test('three ZIP files of Takeout take six clicks, and the report maps the URLs', async (t) => {
@@ -64,12 +61,11 @@ test('three ZIP files of Takeout take six clicks, and the report maps the URLs',
   const { page } = importer;
   await page.locator('html[data-prepared]').waitFor();
   assert.doesNotMatch(importer.sent, /import_page/);
-  await page.evaluate(countClicks);
+  await importer.countClicks();
   await openPage(page, 'import');
   assert.equal(await importer.run(takeout(club.dir, { ...contents, parts: 3 })), 'Imported: 24');
   await importer.publish();
-  const inFileDialog = 1;
-  assert.ok((await page.evaluate(() => globalThis.clicks)) + inFileDialog <= 6);
+  assert.ok((await importer.clicks()) <= 6);
   await club.has(contents);
 
   const download = page.waitForEvent('download');
@@ -81,13 +77,35 @@ test('three ZIP files of Takeout take six clicks, and the report maps the URLs',
   assert.match(line, /"published"/);
 });
 
+/** Each video gets a grey of its own. */
+function paintThumbnails(dir, videos) {
+  for (const name of readdirSync(dir, { recursive: true })) {
+    const place = videos.findIndex(({ id }) => name.endsWith(`[${id}].webp`));
+    if (place < 0) continue;
+    const colour = (GREY_STEP * place).toString(16).padStart(2, '0').repeat(3);
+    writeFileSync(join(dir, name), media('webp', `-i color=0x${colour}:s=320x180 -frames:v 1`));
+  }
+}
+
+async function greyOfThumbnail(club, video) {
+  const { thumbnail } = await club.get(`/broadcasts/${await club.arrivals.idOf(video)}`);
+  const { data: input } = await club.owner.must('GET', thumbnail);
+  const args = '-v error -i - -s 1x1 -pix_fmt gray -f rawvideo -'.split(' ');
+  return execFileSync('ffmpeg', args, { input })[0];
+}
+
 test('a folder from yt-dlp arrives, and one action moves it to the trash', async (t) => {
   const club = await clubAt(t, site, 'mistake', 'ytdlp');
   const contents = sample();
   const importer = await club.open();
-  await importer.run(ytdlp(club.dir, contents), 'Choose a folder');
+  const dir = ytdlp(club.dir, contents);
+  paintThumbnails(dir, contents.videos);
+  await importer.run(dir, 'Choose a folder');
   await importer.publish();
   await club.has(contents);
+  for (const [i, video] of contents.videos.entries()) {
+    assert.ok(Math.abs((await greyOfThumbnail(club, video)) - GREY_STEP * i) < GREY_STEP / 2);
+  }
   await importer.button('Delete the 6 new videos').click();
   await importer.button('Move to the trash').click();
   await importer.result(/In the trash: 6/);
@@ -138,6 +156,22 @@ test('no private video, playlist or secret of a PeerTube export is ever shown', 
   for (const secret of SECRETS) assert.ok(!importer.sent.includes(secret));
 });
 
+test('a narrower audience of the channel is named before publishing is possible', async (t) => {
+  const club = await clubAt(t, site, 'members', 'takeout');
+  await club.owner.must('PUT', `${club.path}/audience`, { audience: 'users' });
+  const importer = await club.open();
+  const { page } = importer;
+  const refusal = { status: 403, json: { error: 'forbidden', message: 'no' } };
+  await page.route(/members\/audience/, (route) => route.fulfill(refusal));
+  await importer.run(takeout(club.dir, { videos: distinctVideos(1) }));
+  await page.locator('.import .list-more').waitFor();
+  assert.equal(await importer.button(/^Publish/).count(), 0);
+  await page.unrouteAll();
+  await page.locator('.import .list-more').click();
+  await page.getByText('This channel’s audience is').waitFor();
+  await importer.button('Publish 1 draft').waitFor();
+});
+
 test('videos with one title are never swapped; the owner decides by keyboard', async (t) => {
   const club = await clubAt(t, site, 'twins', 'takeout');
   const filmOf = (seconds) =>
@@ -148,7 +182,7 @@ test('videos with one title are never swapped; the owner decides by keyboard', a
     ['Rehearsal', 'private', 2],
     ['Rehearsal', 'public', 2],
   ];
-  const videos = sampleVideos(4).map((video, i) => {
+  const videos = distinctVideos(4).map((video, i) => {
     const [title, privacy, seconds] = twins[i];
     return { ...video, title, privacy, seconds, bytes: padded(filmOf(seconds), 100_000 + i) };
   });
@@ -176,13 +210,17 @@ test('videos with one title are never swapped; the owner decides by keyboard', a
   await page.locator('dialog').waitFor({ state: 'detached' });
   await pressOn(importer.button('Start'));
   await importer.result();
+  await page.getByText('You chose its file yourself.').waitFor();
   await inspect(page, 'import-result');
   assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth));
   await importer.publish();
 
   for (const video of videos) {
     const id = await club.arrivals.idOf(video);
-    if (video === videos[2] && !id) continue; // nobody has named its file
+    if (video === videos[2]) {
+      assert.equal(id, undefined, 'nobody has named its file');
+      continue;
+    }
     assert.equal((await club.get(`/uploads/${id}`)).length, video.bytes.length);
     const isRight = ({ draft = false, description }) =>
       draft === (video.privacy === 'private') && !description;
@@ -206,7 +244,7 @@ test('an import notifies nobody, and displaces no newer video on the home screen
   const earlier = mails.mails.length;
 
   const importer = await club.open();
-  await importer.run(takeout(club.dir, { videos: sampleVideos(2) }));
+  await importer.run(takeout(club.dir, { videos: distinctVideos(2) }));
   await importer.publish();
   const [node] = cluster.nodes;
   await until('the imported videos in the list', async () =>

@@ -1,8 +1,10 @@
 // Drives the import's page, and compares what has arrived with the export.
 import assert from 'node:assert/strict';
 import { until } from '../lib/cluster.mjs';
-import { CONVERSION_MS } from '../uploads/upload.mjs';
-import { sourceOf } from './exports.mjs';
+import { CONVERSION_MS, padded } from '../uploads/upload.mjs';
+import { media, sampleVideos, sourceOf } from './exports.mjs';
+
+const UNAVAILABLE = { status: 503, json: { error: 'unavailable', message: 'held by the test' } };
 
 export const importPath = (channel) => `/-/go-live/${channel}/import`;
 
@@ -10,6 +12,12 @@ export const importPath = (channel) => `/-/go-live/${channel}/import`;
 export function audienceOf(kind, { privacy }) {
   if (kind === 'peertube' && privacy === 'internal') return 'users';
   return ['public', 'unlisted'].includes(privacy) ? privacy : undefined;
+}
+
+/** Each file has a length of its own, so that swapped ones are found. */
+export function distinctVideos(count) {
+  const film = media('mp4', '-i testsrc=s=160x90:r=5 -t 2 -g 5 -pix_fmt yuv420p');
+  return sampleVideos(count).map((video, i) => ({ ...video, bytes: padded(film, 20_000 + i) }));
 }
 
 export class Importer {
@@ -28,6 +36,18 @@ export class Importer {
 
   button(name) {
     return this.page.getByRole('button', { name, exact: true });
+  }
+
+  countClicks() {
+    return this.page.evaluate(() => {
+      globalThis.clicks = 0;
+      addEventListener('pointerdown', () => globalThis.clicks++, true);
+    });
+  }
+
+  /** With the one that confirms the system's file dialog. */
+  async clicks() {
+    return (await this.page.evaluate(() => globalThis.clicks)) + 1;
   }
 
   async choose(files, button = 'Choose ZIP files') {
@@ -60,14 +80,17 @@ export class Importer {
     return this.result(/Published/);
   }
 
-  /** Requests with video bytes for which `isHeld(offset)` is true never reach a node. */
+  /**
+   * Requests with video bytes for which `isHeld(offset)` is true never reach a node.
+   * They are refused, because a closing page would release a request that only waits.
+   */
   async hold(isHeld) {
     const holding = { isReached: false };
     await this.page.route('**/uploads/*', (route) => {
       const request = route.request();
       const holds = request.method() === 'PATCH' && isHeld(+request.headers()['upload-offset']);
       holding.isReached ||= holds;
-      return holds ? undefined : route.fallback();
+      return holds ? route.fulfill(UNAVAILABLE) : route.fallback();
     });
     return () => until('the held piece', () => holding.isReached, this.limitMs);
   }
@@ -114,6 +137,7 @@ export class Arrivals {
     );
     const chapters = timeline.chapters.map(({ at_ms, title }) => ({ at_ms, title }));
     assert.deepEqual(chapters, video.chapters, video.title);
+    assert.equal((await this.get(`/uploads/${id}`)).length, video.bytes.length, video.title);
     if (this.kind === 'takeout') return; // it has neither thumbnails nor captions
     assert.ok(stored.has_own_thumbnail, video.title);
     for (const [language, file] of Object.entries(video.captions)) {

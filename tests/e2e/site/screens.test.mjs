@@ -128,6 +128,12 @@ const SCREENS = {
     ['import-review', '/-/go-live/mara/import', '.import tbody', chooseExport],
     ['import-pairing', '/-/go-live/mara/import', 'dialog form', withExport('importPair')],
     ['import-columns', '/-/go-live/mara/import', 'dialog form', withExport('importAssignColumns')],
+    [
+      'import-result',
+      '/-/go-live/mara/import',
+      '[data-step=result] .main',
+      withExport('importStart'),
+    ],
     ['trash', '/-/go-live/mara/trash', '.panel .box'],
     ['storage', '/-/go-live/mara/storage', '[name=retain_mib]'],
     ['library', '/mara/videos', '.card h3'],
