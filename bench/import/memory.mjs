@@ -1,46 +1,28 @@
 // The memory of a browser while it imports one large ZIP file.
 import assert from 'node:assert/strict';
-import { randomBytes } from 'node:crypto';
 import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { media, sampleVideos, takeout } from '../../tests/e2e/import/exports.mjs';
 import { FULL_CHROMIUM, launch } from '../../tests/e2e/lib/browser.mjs';
 import { until } from '../../tests/e2e/lib/cluster.mjs';
 import { startFirefox } from '../../tests/e2e/lib/firefox.mjs';
 import { print, stops, sum, withCluster } from '../lib/run.mjs';
+import { writeArchive } from './archive.mjs';
 import { LIMIT_MS, newClub, openImport, secondsOf } from './site.mjs';
 
 const MIB = 2 ** 20;
-const VIDEO_MIB = 1024;
-/** Base64 of noise shrinks to this share at best, so zip compresses it instead of storing it. */
-const COMPRESSED = 0.75;
 const SAMPLE_MS = 250;
 const IS_TAB = /--type=renderer|-contentproc.*\btab\b|^(Isolated Web|Web Content)/;
-
-/** A short film with a large box of filling. */
-function writeVideo(path) {
-  const box = Buffer.from('....free');
-  box.writeUInt32BE(box.length + VIDEO_MIB * MIB);
-  const film = media('mp4', '-i testsrc=s=160x90:r=5 -t 2 -pix_fmt yuv420p');
-  fs.writeFileSync(path, Buffer.concat([film, box]));
-  const filling = randomBytes(MIB * COMPRESSED).toString('base64');
-  for (let mib = 0; mib < VIDEO_MIB; mib++) fs.appendFileSync(path, filling);
-}
 
 let archive;
 
 /** Both browsers get the same file. */
-function archiveOf(gib) {
+async function archiveOf(gib) {
   if (archive) return archive;
   const dir = fs.mkdtempSync(join(process.env.WEIR_E2E_DIR ?? tmpdir(), 'weir-archive-'));
   process.on('exit', () => fs.rmSync(dir, { recursive: true }));
-  const path = join(dir, 'video.mp4');
-  writeVideo(path);
-  const count = Math.ceil((gib * 1024) / VIDEO_MIB / COMPRESSED);
-  const [zip] = takeout(dir, { videos: sampleVideos(count).map((video) => ({ ...video, path })) });
-  fs.rmSync(path);
-  archive = { zip, count };
+  archive = join(dir, 'takeout-20260101T000000Z-1-001.zip');
+  await writeArchive(archive, gib);
   return archive;
 }
 
@@ -84,8 +66,8 @@ async function importIn(page, zip) {
   return until('the result', () => textOf('[data-step=result] [role=status]'), LIMIT_MS, 1000);
 }
 
-export function measureMemory(name, gib) {
-  const { zip, count } = archiveOf(gib);
+export async function measureMemory(name, gib) {
+  const zip = await archiveOf(gib);
   const measure = async (cluster) => {
     const [node] = cluster.nodes;
     const { owner } = await newClub(cluster);
@@ -99,7 +81,7 @@ export function measureMemory(name, gib) {
     const timer = setInterval(() => samples.push(sample()), SAMPLE_MS);
     stops.push(() => clearInterval(timer));
     const seconds = await secondsOf(async () => {
-      assert.equal(await importIn(page, zip), `Imported: ${count}`);
+      assert.equal(await importIn(page, zip), `Imported: ${gib}`);
     });
     const peakOf = (key) => samples.reduce((most, one) => Math.max(most, one[key]), 0);
     assert.ok(peakOf('tab') > 0, 'no process of a tab was found');
