@@ -1,6 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vite';
 import { manualChunks } from './tools/chunks';
+import { csv } from './tools/csv';
 import { emoji } from './tools/emoji';
 import { library } from './tools/library/plugin';
 import { texts } from './tools/texts/plugin.mjs';
@@ -16,7 +17,7 @@ function chunkFileNames({ moduleIds }: { moduleIds: string[] }) {
 }
 
 export default defineConfig({
-  plugins: [emoji, texts, zip, library(fileURLToPath(new URL('../..', import.meta.url)))],
+  plugins: [emoji, texts, zip, csv, library(fileURLToPath(new URL('../..', import.meta.url)))],
   resolve: { alias: { 'weir-client': fileURLToPath(new URL('../js/src', import.meta.url)) } },
   build: {
     target: ['es2022', 'safari15.4'],

@@ -62,7 +62,7 @@ declare -A PACKAGES=(
     [coverage]="clang libclang-rt-dev llvm"
     [analyse]="cppcheck"
     [site]="openssl nginx-light curl ffmpeg fonts-dejavu-core procps iproute2
-        chromium-headless-shell faketime xz-utils zstd kcat zip"
+        chromium-headless-shell faketime xz-utils zstd kcat zip jq"
     [e2e]="chromium firefox-esr
         pebble apache2 caddy varnish e2fsprogs mount git irssi prometheus groff-base strace
         libffmpeg-nvenc-dev libva-dev busybox

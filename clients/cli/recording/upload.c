@@ -225,6 +225,14 @@ static enum cli_exit open_file(struct sending *s)
     return CLI_OK;
 }
 
+/* The site remembers them. A repeated command sets the thumbnail if this one is interrupted, and
+ * the web app can take the other steps. */
+static json_t *pending_steps(const struct arguments *args)
+{
+    return json_pack("[s*ss]", args->thumbnail != NULL ? THUMBNAIL_STEP : NULL, "collections",
+                     "audience");
+}
+
 static enum cli_exit read_details(struct sending *s)
 {
     const enum cli_exit rv = cli_details_read(&s->args->details, &s->details);
@@ -233,18 +241,17 @@ static enum cli_exit read_details(struct sending *s)
          json_object_set_new(s->details, "metadata", json_string(s->metadata)) != 0)) {
         return cli_fail(CLI_FAILED, "out of memory");
     }
+    if (rv == CLI_OK && s->args->details.source != NULL &&
+        json_object_set_new(s->details, "pending", pending_steps(s->args)) != 0) {
+        return cli_fail(CLI_FAILED, "out of memory");
+    }
     return rv;
 }
 
-/* The site remembers the step, so a repeated command takes it if this one is interrupted. */
 static enum cli_exit read_thumbnail(struct sending *s)
 {
     if (s->args->thumbnail == NULL) {
         return CLI_OK;
-    }
-    if (s->args->details.source != NULL &&
-        json_object_set_new(s->details, "pending", json_pack("[s]", THUMBNAIL_STEP)) != 0) {
-        return cli_fail(CLI_FAILED, "out of memory");
     }
     return cli_thumbnail_read(s->args->thumbnail, &s->image);
 }

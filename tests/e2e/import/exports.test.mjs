@@ -64,7 +64,7 @@ test('three ZIP files of Takeout take six clicks, and the report maps the URLs',
   await importer.countClicks();
   await openPage(page, 'import');
   assert.equal(await importer.run(takeout(club.dir, { ...contents, parts: 3 })), 'Imported: 24');
-  await importer.publish();
+  assert.match(await importer.publish(), /Playlists added as collections: 1/);
   assert.ok((await importer.clicks()) <= 6);
   await club.has(contents);
 
@@ -204,6 +204,8 @@ test('videos with one title are never swapped; the owner decides by keyboard', a
   await page.use('Save');
   await row.getByText('Rehearsal(1).mp4').waitFor();
 
+  assert.equal(await importer.button('Assign the columns').count(), 0);
+  await pressOn(page.getByText('Are titles or dates wrong?'));
   await page.use('Assign the columns');
   await page.getByLabel('Description', { exact: true }).selectOption('');
   await page.use('Save');
@@ -226,6 +228,32 @@ test('videos with one title are never swapped; the owner decides by keyboard', a
       draft === (video.privacy === 'private') && !description;
     await until('the audience', async () => isRight(await club.get(`/broadcasts/${id}`)));
   }
+});
+
+test('an older video of a later export is published only after a tick', async (t) => {
+  const club = await clubAt(t, site, 'gaps', 'takeout');
+  const videos = distinctVideos(2).map((video, i) => ({
+    ...video,
+    privacy: ['public', 'unlisted'][i],
+  }));
+  videos.sort((a, b) => Date.parse(a.date) - Date.parse(b.date));
+  const first = await club.open();
+  await first.run(takeout(club.dir, { videos: videos.slice(1) }));
+  await first.publish();
+  await club.has({ videos: videos.slice(1) });
+  const later = await club.open();
+  const { page } = later;
+  await later.choose(takeout(club.dir, { videos }));
+  await page.getByText('Published · ').waitFor();
+  await inspect(page, 'import-later-review');
+  await later.start();
+  await later.result();
+  assert.equal(await later.button(/^Publish \d/).count(), 0);
+  await page.getByLabel('Also publish the videos that are older').check();
+  await page.getByText('After publishing:').waitFor();
+  await inspect(page, 'import-later-result');
+  await later.publish();
+  await club.has({ videos });
 });
 
 test('an import notifies nobody, and displaces no newer video on the home screen', async (t) => {

@@ -72,6 +72,12 @@ const withExport = (action) => async (page, texts) => {
   await press(action)(page, texts);
 };
 
+async function openColumns(page, texts) {
+  await chooseExport(page);
+  await page.locator('.import summary').click();
+  await press('importAssignColumns')(page, texts);
+}
+
 /** By person: name, path, a selector of what is loaded last, and a step that leads there. */
 const SCREENS = {
   visitor: [
@@ -127,7 +133,7 @@ const SCREENS = {
     ['import', '/-/go-live/mara/import', '.import input'],
     ['import-review', '/-/go-live/mara/import', '.import tbody', chooseExport],
     ['import-pairing', '/-/go-live/mara/import', 'dialog form', withExport('importPair')],
-    ['import-columns', '/-/go-live/mara/import', 'dialog form', withExport('importAssignColumns')],
+    ['import-columns', '/-/go-live/mara/import', 'dialog form', openColumns],
     [
       'import-result',
       '/-/go-live/mara/import',

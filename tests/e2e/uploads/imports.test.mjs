@@ -283,6 +283,7 @@ test('the command takes details, continues, and then skips', async () => {
     `skipped test:command: it is already recording ${id} of mara\n`,
   );
   assert.deepEqual(await detailsOf(id), GIVEN);
+  assert.deepEqual((await importOf('test:command')).pending, ['collections', 'audience']);
   const json = JSON.parse(await upload('test:command', '--json'));
   assert.deepEqual([json.upload, json.skipped], [id, true]);
 

@@ -82,10 +82,12 @@ export class Session {
 
   start(rows: Row[]): void {
     const { channel } = this;
-    const videos = rows.filter((row) => row.isSelected).map((row) => row.video);
+    const selected = rows.filter((row) => row.isSelected);
+    const videos = selected.map((row) => row.video);
+    const earlier = selected.map(({ isOlder, known }) => ({ isOlder, audience: known?.audience }));
     const { readers, archive } = this.reading.peek()!;
     const host = { channel, ask: askUnchecked, sender: hostFor(channel), files: readers };
-    const run = new Run(host, videos, archive.collections, () => this.drawSoon());
+    const run = new Run(host, videos, archive.collections, () => this.drawSoon(), earlier);
     this.skipped = rows.filter((row) => !row.isSelected);
     this.perform(run.send());
     this.run.value = run;

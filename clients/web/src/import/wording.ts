@@ -26,7 +26,7 @@ export function partName(part: string): string {
 
 function sentenceOf({ code, detail = '' }: Problem): string {
   if (code === 'shortened') return t.importShortened(partName(detail));
-  if (code === 'missing_files') return t.importMissingFiles(Number(detail));
+  if (code === 'foreign_videos') return t.importForeignVideos(Number(detail));
   if (code === 'bad_row') return t.importBadRow(detail);
   if (code === 'damaged' && detail) return t.importDamagedRow(detail);
   if (code === 'bad_date') return t.importBadDate(isolated(detail));

@@ -192,7 +192,6 @@ test('parts: a missing one is named, and one that is there twice counts once', a
   const parts = takeout(scratch, { videos, parts: 3 }).map(fromDisk);
   assert.deepEqual((await readFiles([parts[0], parts[2]])).problems, [
     { code: 'missing_part', file: parts[1].name },
-    { code: 'missing_files', detail: '1' },
   ]);
   const early = await readFiles(parts.slice(0, 2));
   assert.deepEqual([codes(early), early.videos, early.looseFiles.length], [['no_table'], [], 2]);

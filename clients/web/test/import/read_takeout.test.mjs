@@ -320,6 +320,7 @@ test('match: if most durations of a table are off, its pairs stay and are marked
   const videos = [0, 1, 2].map((i) => video(i, `T${i}`, { bytes: stub('', 2) }));
   for (const found of (await readFolder(takeoutFiles({ videos }))).videos) {
     assert.deepEqual([found.file.name, codes(found)], [`${found.title}.mp4`, ['unverified']]);
+    assert.deepEqual([found.statedMs, found.durationMs], [10_000, 2000]);
   }
 });
 
@@ -365,6 +366,13 @@ test('match: whatever the titles and missing files, no video gets another file',
   assert.ok(matched > 450, `${matched} of 1200`);
 });
 
+test('playlists: a problem counts the foreign videos', async () => {
+  const videos = [video(0, 'A')];
+  const playlists = [{ title: 'Mixed', videos: [videos[0].id, 'foreign0000'] }];
+  const { problems } = await readFolder(takeoutFiles({ videos, playlists }));
+  assert.deepEqual(problems, [{ code: 'foreign_videos', file: 'Mixed', detail: '1' }]);
+});
+
 test('playlists: their order, privacy, cut names and foreign videos', async () => {
   const videos = titled('A', 'B', 'C');
   const [a, b, c] = videos.map(({ id }) => id);
@@ -388,7 +396,11 @@ test('playlists: their order, privacy, cut names and foreign videos', async () =
       archive.collections.slice(3).map((p) => p.privacy),
       ['unknown', 'unknown'],
     );
-    assert.deepEqual(codes(archive), ['ambiguous_playlist', 'ambiguous_playlist']);
+    assert.deepEqual(codes(archive), [
+      'ambiguous_playlist',
+      'ambiguous_playlist',
+      'foreign_videos',
+    ]);
   }
 });
 

@@ -4,20 +4,20 @@ import { test } from 'node:test';
 import { load } from '../load.mjs';
 import { fileOf, videoOf, videosUpTo } from './videos.mjs';
 
-const MODULES = ['review/rows.ts', 'review/room.ts', 'result/report.ts'];
-const { rowsOf, totalsOf, needsAttention, roomNotes, entriesOf, reportOf } = await load(
-  MODULES.map((name) => `import/${name}`),
-);
+const MODULES = ['review/rows.ts', 'review/room.ts', 'review/row_texts.ts', 'result/report.ts'];
+const modules = await load(MODULES.map((name) => `import/${name}`));
+const { rowsOf, totalsOf, needsAttention, roomNotes, entriesOf, reportOf } = modules;
+const { lackingText, remarksOf, visibilityText } = modules;
 
 globalThis.document = { documentElement: { lang: 'en' } };
 
 const MIB = 2 ** 20;
 const NO_LIMITS = { bytes: 0, retain_days: 0, retain_mib: 0, quota_mib: 0, cluster_retain_days: 0 };
 
-function rows(videos, { loose = [], known = {}, ticks = {}, oldChannel = '' } = {}) {
+function rows(videos, { loose = [], known = {}, ticks = {}, oldChannel = '', uploads } = {}) {
   const selection = { ticks: new Map(Object.entries(ticks)), oldChannel };
   const reading = { archive: { videos }, loose, choices: {} };
-  return rowsOf(reading, new Map(Object.entries(known)), selection);
+  return rowsOf(reading, new Map(Object.entries(known)), selection, uploads);
 }
 
 const selectedIn = (all) => all.filter((row) => row.isSelected).map((row) => row.video.source);
@@ -38,6 +38,46 @@ test('a video that is missing among published ones needs attention', () => {
   const videos = [0, 1, 2].map((n) => videoOf(n, { dateMs: n }));
   const all = rows(videos, { known: { 'v:1': { state: 'done', draft: false } } });
   assert.deepEqual(all.map(needsAttention), [true, false, false]);
+});
+
+test('older videos are missing among imported ones, or are drafts among published ones', () => {
+  const videos = [0, 1, 2].map((n) => videoOf(n, { dateMs: n }));
+  const draft = { state: 'done', draft: true };
+  const olderWith = (known) => rows(videos, { known }).map((row) => row.isOlder);
+  assert.deepEqual(olderWith({ 'v:1': draft, 'v:2': draft }), [true, false, false]);
+  assert.deepEqual(olderWith({ 'v:1': draft, 'v:2': { ...draft, draft: false } }), [
+    true,
+    true,
+    false,
+  ]);
+});
+
+test('a refused video is not taken for a deleted one', () => {
+  const videos = [0, 1].map((n) => videoOf(n, { dateMs: n }));
+  const uploads = [{ source: 'v:0', length: videos[0].file.size, reason: 'damaged', message: 'x' }];
+  const [row] = rows(videos, { known: { 'v:1': { state: 'done', draft: false } }, uploads });
+  assert.deepEqual([row.isGap, row.isOlder, needsAttention(row)], [false, false, true]);
+  assert.equal(remarksOf(row).length, 1);
+});
+
+test('the review promises only an audience that publishing will set', () => {
+  const textWith = (known) => visibilityText(rows([videoOf(0)], { known: { 'v:0': known } })[0]);
+  const draft = { state: 'done', draft: true, pending: [] };
+  assert.equal(textWith(undefined), 'Everybody');
+  assert.equal(textWith({ ...draft, pending: ['audience'] }), 'Everybody');
+  assert.equal(textWith(draft), 'Draft');
+  assert.match(textWith({ ...draft, draft: false, audience: 'unlisted' }), /^Published · .* link/);
+  assert.equal(textWith({ ...draft, state: 'trashed', draft: false }), 'In the trash');
+});
+
+test('one note counts the videos without a file, and a candidate is no stray', () => {
+  const loose = videoOf(9);
+  const ambiguous = videoOf(0, { file: undefined, candidates: [loose.file] });
+  const all = rows([ambiguous, videoOf(1, { file: undefined })], { loose: [loose] });
+  assert.match(lackingText(all, ['takeout']), /^2 videos have no file.* other ZIP files/);
+  assert.doesNotMatch(lackingText(all, ['ytdlp']), /ZIP/);
+  assert.equal(lackingText(rows([videoOf(0)]), ['takeout']), undefined);
+  assert.match(remarksOf(all[2])[0], /may belong to a video/);
 });
 
 test('the report names the export’s own problems', () => {

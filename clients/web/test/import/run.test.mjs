@@ -3,10 +3,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { load } from '../load.mjs';
 import { simulatedTime } from '../time.mjs';
-import { SimulatedSite } from './simulated_site.mjs';
+import { DURATION_MS, SimulatedSite } from './simulated_site.mjs';
 import { fileOf, playlistOf, sourcesOf, videoOf, videosUpTo } from './videos.mjs';
 
-const { Run, entriesOf, reportOf } = await load(['import/run/run.ts', 'import/result/report.ts']);
+const { Run, entriesOf, factsOf, reportOf } = await load([
+  'import/run/run.ts',
+  'import/result/report.ts',
+]);
 
 globalThis.document = { documentElement: { lang: 'en' } };
 
@@ -264,6 +267,71 @@ test('private and unknown videos stay drafts, and the owner’s own choice stays
     [...site.videos.values()].map((video) => video.audience),
     ['public', 'unlisted', 'users', undefined, undefined, 'invited'],
   );
+});
+
+const audiencesAt = (site) => [...site.videos.values()].map((video) => video.audience);
+
+test('an unproven file with another duration is published only on request', async (t) => {
+  const { site, finish, published } = setUp(t);
+  const unproven = (n, more) => videoOf(n, { problems: [{ code: 'unverified' }], ...more });
+  const videos = [
+    videoOf(0, { durationMs: 5000 }),
+    unproven(1, { durationMs: DURATION_MS + 1000 }),
+    unproven(2),
+    unproven(3, { durationMs: 5000 }),
+    unproven(4, { durationMs: DURATION_MS, statedMs: 5000 }),
+  ];
+  await published(videos);
+  const repeat = await published(videos);
+  assert.deepEqual(audiencesAt(site), ['public', 'public', 'public', undefined, undefined]);
+  assert.match(reportIn(repeat)[1].join(), /v:3,draft,.* has another length/);
+  repeat.included.add('file');
+  await finish(repeat.publish(true));
+  assert.ok(audiencesAt(site).every(Boolean));
+});
+
+test('an unproven file stays a draft while its duration is unknown', async (t) => {
+  const { site, published } = setUp(t);
+  site.intercept = (request) =>
+    request === 'GET /broadcasts/ID' ? [404, { error: 'not_found' }] : undefined;
+  await published([videoOf(0, { durationMs: DURATION_MS, problems: [{ code: 'unverified' }] })]);
+  assert.deepEqual(audiencesAt(site), [undefined]);
+});
+
+test('an older video leads the result, and is published only on request', async (t) => {
+  const { site, finish } = setUp(t);
+  const run = new Run(site.host(), videosUpTo(2), [], () => undefined, [{}, { isOlder: true }]);
+  await finish(run.send());
+  assert.match(reportIn(run)[1].join(), /v:1,draft,.* it was deleted here/);
+  await finish(run.publish(true));
+  assert.deepEqual(audiencesAt(site), ['public', undefined]);
+  run.included.add('older');
+  await finish(run.publish(true));
+  assert.deepEqual(audiencesAt(site), ['public', 'public']);
+});
+
+test('a continued upload without the pending step is promised no audience', async (t) => {
+  const { site, finish, newRun, imported } = setUp(t);
+  const videos = [videoOf(0, { file: fileOf('large.mp4', 'x'.repeat(PIECE + 5)) })];
+  const first = newRun(videos);
+  site.intercept = (request) => void (request.startsWith('PATCH') && first.stop());
+  await finish(first.send());
+  site.intercept = () => undefined;
+  site.videoOf('v:0').pending = [];
+  const second = await imported(videos);
+  assert.deepEqual([statesOf(second), second.dueDrafts()], [['done'], []]);
+});
+
+test('the result names dates, audiences and the filled collections', async (t) => {
+  const { finish, imported } = setUp(t);
+  const videos = [videoOf(0, { privacy: 'unlisted', dateMs: Date.UTC(2019, 5, 5) })];
+  const run = await imported(videos, [playlistOf('All', [0])]);
+  const facts = (isDue) => factsOf(entriesOf(run.items, [])[0], isDue);
+  assert.match(facts(true), /2019 · After publishing: \w/);
+  await finish(run.publish(true));
+  assert.match(facts(false), /2019 · Visibility: \w/);
+  assert.match(reportIn(run)[1][5], /^Visibility: \w/);
+  assert.deepEqual([...run.filled], ['list:All']);
 });
 
 test('a later export adds its new videos in place, and undoes nothing', async (t) => {

@@ -3,6 +3,8 @@ const OPEN_MAX = 20;
 const BULK_MAX = 200;
 const PAGE = 100;
 const CONVERSION_MS = 1000;
+/** Of each video. */
+export const DURATION_MS = 60_000;
 
 const refuse = (status, error, more = {}) => [status, { error, message: error, ...more }];
 const isOpen = (video) => ['receiving', 'converting'].includes(video.state);
@@ -117,7 +119,10 @@ export class SimulatedSite {
       'GET /uploads/ID': () => [200, uploadOf(video)],
       'PATCH /uploads/ID': () => this.#append(video, body),
       'DELETE /uploads/ID': () => [200, { deleted: isOpen(video) && this.videos.delete(id) }],
-      'GET /broadcasts/ID': () => [200, { has_own_thumbnail: 'thumbnail' in video.extras }],
+      'GET /broadcasts/ID': () => [
+        200,
+        { has_own_thumbnail: 'thumbnail' in video.extras, duration_ms: DURATION_MS },
+      ],
       'GET /broadcasts/ID/captions': () => [
         200,
         { captions: Object.keys(video.extras).map((language) => ({ language })) },

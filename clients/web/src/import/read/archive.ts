@@ -85,6 +85,10 @@ function collectionsOf(readings: Reading[], videos: Video[], problems: Problem[]
       collection.videos.length === own.length;
     if (!isWhole)
       problems.push({ code: 'shortened', file: collection.title, detail: 'collection' });
+    if (collection.foreign > 0) {
+      const detail = String(collection.foreign);
+      problems.push({ code: 'foreign_videos', file: collection.title, detail });
+    }
     collections.push(collection);
   }
   return collections;

@@ -25,7 +25,10 @@ export function checkDurations(videos: Video[], mayLackDetails: boolean): void {
       video.problems.push({ code: 'other_duration' });
       continue;
     }
-    if (answer === false) video.durationMs = video.file.durationMs;
+    if (answer === false) {
+      video.statedMs = video.durationMs;
+      video.durationMs = video.file.durationMs;
+    }
     const staysDraft = video.privacy === 'private' || video.privacy === 'unknown';
     if (!staysDraft && (answer === false || mayLackDetails)) {
       video.problems.push({ code: 'unverified' });

@@ -16,7 +16,7 @@ export type ProblemCode =
   | 'old_browser'
   | 'too_many_files'
   | 'missing_part'
-  | 'missing_files'
+  | 'foreign_videos'
   | 'no_table'
   | 'no_video_files'
   | 'columns'
@@ -77,6 +77,8 @@ export interface Video {
   description: string;
   dateMs?: number;
   durationMs?: number;
+  /** The export's duration, if `durationMs` is that of the file instead. */
+  statedMs?: number;
   privacy: Privacy;
   chapters: Chapter[];
   /** The first is the usual one. */

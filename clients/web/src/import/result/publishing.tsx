@@ -8,6 +8,7 @@ import { t } from '../../text';
 import { Note, Unavailable } from '../parts';
 import { audienceOf, AUDIENCES, isPublishable } from '../run/audiences';
 import { isPending, type Offer } from '../run/collections';
+import { doubtOf, DOUBTS, type Doubt } from '../run/doubts';
 import { hasArrived, type Item } from '../run/item';
 import type { Run } from '../run/run';
 import type { Session } from '../session';
@@ -80,13 +81,35 @@ function Offers({ offers, tick }: { offers: Offer[]; tick: (offer: Offer) => voi
   );
 }
 
+/** The list of the result begins with these drafts. */
+function Doubts({ drafts, run, draw }: { drafts: Item[]; run: Run; draw: () => void }) {
+  const countOf = (doubt: Doubt) => drafts.filter((item) => doubtOf(item) === doubt).length;
+  const toggle = (doubt: Doubt) => {
+    if (!run.included.delete(doubt)) run.included.add(doubt);
+    draw();
+  };
+  return (
+    <>
+      {DOUBTS.filter(countOf).map((doubt) => (
+        <label key={doubt} class="note warn">
+          <input type="checkbox" checked={run.included.has(doubt)} onChange={() => toggle(doubt)} />
+          <span>{t.importDoubts[doubt](countOf(doubt))}</span>
+        </label>
+      ))}
+    </>
+  );
+}
+
 export function Publishing({ session, run }: { session: Session; run: Run; turn: number }) {
   const isOwner = me.value?.channels.includes(session.channel) === true;
-  const drafts = run.items.filter(isPublishable);
+  const publishable = run.items.filter(isPublishable);
+  const drafts = run.dueDrafts();
   const publishes = isOwner && drafts.length > 0;
   const staying =
-    run.items.filter((item) => hasArrived(item) && item.isDraft).length - drafts.length;
-  const offers = run.offers();
+    run.items.filter((item) => hasArrived(item) && item.isDraft).length - publishable.length;
+  const isOpen = ({ playlist: { source }, isChosen }: Offer) =>
+    isChosen || run.ticks.has(source) || !run.filled.has(source);
+  const offers = run.offers().filter(isOpen);
   const publish = () => session.perform(run.publish(publishes));
   const tick = ({ playlist, isChosen }: Offer) => {
     run.ticks.set(playlist.source, !isChosen);
@@ -96,7 +119,8 @@ export function Publishing({ session, run }: { session: Session; run: Run; turn:
     <>
       {publishes && <p>{t.importAudiences}</p>}
       {publishes && <Audiences drafts={drafts} />}
-      {!isOwner && drafts.length > 0 && <Note>{t.importOwnerPublishes}</Note>}
+      {isOwner && <Doubts drafts={publishable} run={run} draw={() => session.draw()} />}
+      {!isOwner && publishable.length > 0 && <Note>{t.importOwnerPublishes}</Note>}
       {staying > 0 && <Note>{t.importStayDrafts(staying)}</Note>}
       {offers.length > 0 && <Offers offers={offers} tick={tick} />}
       {publishes && (

@@ -1,8 +1,10 @@
 // What has become of each video.
 import { t } from '../../text';
 import type { Choices, Problem, Video } from '../read';
-import { remarksOf } from '../review/row_texts';
+import { audienceText, dateText, remarksOf } from '../review/row_texts';
 import type { Row } from '../review/rows';
+import { isPublishable } from '../run/audiences';
+import { doubtOf, hasOtherDuration } from '../run/doubts';
 import { hasArrived, type Item } from '../run/item';
 import { failureOf, lossesOf, problemText } from '../wording';
 
@@ -14,6 +16,8 @@ export interface Entry {
   outcome: Outcome;
   /** If the video can be watched. */
   broadcast?: string;
+  /** That of a published video, if it is known. */
+  audience?: string;
   remarks: string[];
   /** The owner should act on it. */
   isUrgent?: boolean;
@@ -34,12 +38,21 @@ function entryOfItem(item: Item, pairs: Choices['pairs']): Entry {
   const { video } = item;
   const outcome = outcomeOf(item);
   const isUnchecked = outcome === 'draft' && item.isNew && Boolean(pairs?.[video.source]);
-  const problems = video.problems.filter(({ code }) => item.isNew || ABOUT_DETAILS.includes(code));
+  const isDue = isPublishable(item);
+  const isShown = ({ code }: Problem) =>
+    item.isNew || ABOUT_DETAILS.includes(code) || (isDue && code === 'unverified');
+  const problems = video.problems.filter(isShown);
   const failure = failureOf(item);
   const remarks = failure ? [failure] : [...lossesOf(item), ...problems.map(problemText)];
   if (isUnchecked) remarks.unshift(t.importPairedByHand);
+  if (isDue && item.isOlder) remarks.unshift(t.importGap);
+  if (isDue && hasOtherDuration(item)) remarks.unshift(t.importProblems.other_duration);
+  const isUnverified = problems.some(({ code }) => code === 'unverified');
+  const isDoubtful = isDue && (isUnverified || doubtOf(item) !== undefined);
+  const isUrgent = isUnchecked || isDoubtful || outcome === 'failed';
   const broadcast = hasArrived(item) ? item.broadcast : undefined;
-  return { video, outcome, broadcast, remarks, isUrgent: isUnchecked || outcome === 'failed' };
+  const audience = outcome === 'published' ? item.audience : undefined;
+  return { video, outcome, broadcast, audience, remarks, isUrgent };
 }
 
 /** A video of an earlier import has its new URL, even if it was not selected now. */
@@ -47,7 +60,7 @@ function entryOfRow(row: Row): Entry {
   const { video, known } = row;
   if (known?.state === 'done') {
     const outcome = known.draft ? 'draft' : 'published';
-    return { video, outcome, broadcast: known.broadcast, remarks: [] };
+    return { video, outcome, broadcast: known.broadcast, audience: known.audience, remarks: [] };
   }
   const remarks = remarksOf(row);
   if (known?.state === 'trashed') return { video, outcome: 'trashed', remarks };
@@ -65,14 +78,25 @@ export function entriesOf(items: Item[], skipped: Row[], pairs?: Choices['pairs'
   return entries.sort((a, b) => rankOf(b) - rankOf(a));
 }
 
+const audienceNote = (audience: string) => `${t.videoVisibility}: ${t.audiences[audience]}`;
+
+/** It tells namesakes apart. `isDue`: the next publishing includes the video. */
+export function factsOf({ video, audience }: Entry, isDue: boolean): string {
+  const facts = [dateText(video)];
+  if (isDue) facts.push(t.importWillGet(audienceText(video)));
+  if (audience) facts.push(audienceNote(audience));
+  return facts.filter(Boolean).join(' · ');
+}
+
 /** Scripts make redirects of it, so the header and the results are the same in all languages. */
 export function reportOf(
   entries: Entry[],
   urlOf: (broadcast: string) => string,
   problems: Problem[] = [],
 ): string[][] {
-  const rowsOf = ({ video, outcome, broadcast, remarks }: Entry) => {
-    const notes = remarks.join(' ').replace(ISOLATES, '');
+  const rowsOf = ({ video, outcome, broadcast, audience = 'public', remarks }: Entry) => {
+    const all = audience === 'public' ? remarks : [...remarks, audienceNote(audience)];
+    const notes = all.join(' ').replace(ISOLATES, '');
     const rest = [broadcast ? urlOf(broadcast) : '', video.title, video.source, outcome, notes];
     return (video.oldUrls.length > 0 ? video.oldUrls : ['']).map((url) => [url, ...rest]);
   };

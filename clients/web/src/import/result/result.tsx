@@ -14,7 +14,7 @@ import { hasArrived, type Item } from '../run/item';
 import type { Run } from '../run/run';
 import type { Session } from '../session';
 import { Publishing } from './publishing';
-import { entriesOf, reportOf, type Entry } from './report';
+import { entriesOf, factsOf, reportOf, type Entry } from './report';
 
 interface Props {
   session: Session;
@@ -32,6 +32,7 @@ function summaryOf(run: Run, entries: Entry[]): string {
   for (const outcome of ['published', 'failed', 'unfinished', 'skipped', 'trashed', 'erased']) {
     counts[outcome] = entries.filter((entry) => entry.outcome === outcome).length;
   }
+  counts.collections = run.filled.size;
   const others = Object.entries(counts).filter(([, count]) => count > 0);
   const texts = others.map(([name, count]) => t.importCounts[name]!(count));
   return [t.importCounts.imported(imported), ...texts].join(' · ');
@@ -84,12 +85,13 @@ function Trashing({ session, run }: Props) {
   );
 }
 
-function EntryRow({ channel, entry }: { channel: string; entry: Entry }) {
+function EntryRow({ channel, entry, isDue }: { channel: string; entry: Entry; isDue: boolean }) {
   const title = <bdi>{entry.video.title}</bdi>;
   return (
     <li>
       <div class="grow">
         {entry.broadcast ? <a href={videoLink(channel, entry.broadcast)}>{title}</a> : title}
+        <p class="muted small num">{factsOf(entry, isDue)}</p>
         <Remarks texts={entry.remarks} />
       </div>
       <span class="muted small outcome">{t.importOutcomes[entry.outcome]}</span>
@@ -103,6 +105,7 @@ function Report(props: Props) {
   const { archive, choices } = session.reading.value!;
   const problems = archive.problems.filter((problem) => !isQuestion(problem));
   const entries = useMemo(() => entriesOf(run.items, session.skipped, choices.pairs), [run, turn]);
+  const due = new Set(run.dueDrafts().map((item) => item.video));
   const urlOf = (id: string) => location.origin + videoLink(channel, id);
   const save = () => saveCsv(`import-${channel}.csv`, reportOf(entries, urlOf, problems));
   return (
@@ -130,7 +133,14 @@ function Report(props: Props) {
         <Trashing {...props} />
       </div>
       <SlicedRows name="imported" items={entries}>
-        {(entry) => <EntryRow key={entry.video.source} channel={channel} entry={entry} />}
+        {(entry) => (
+          <EntryRow
+            key={entry.video.source}
+            channel={channel}
+            entry={entry}
+            isDue={due.has(entry.video)}
+          />
+        )}
       </SlicedRows>
     </>
   );

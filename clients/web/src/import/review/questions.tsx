@@ -126,11 +126,18 @@ function PrivacyWords({ session, reading: { archive, choices } }: Props) {
 }
 
 export function Questions(props: Props) {
+  const { archive, choices } = props.reading;
+  const noteOf = (table: Table) => <TableNote key={table.id} {...props} table={table} />;
+  const settled = archive.tables.filter((table) => !isOpen(table, choices));
   return (
     <>
-      {props.reading.archive.tables.map((table) => (
-        <TableNote key={table.id} {...props} table={table} />
-      ))}
+      {archive.tables.filter((table) => isOpen(table, choices)).map(noteOf)}
+      {settled.length > 0 && (
+        <details>
+          <summary>{t.importWrongColumns}</summary>
+          {settled.map(noteOf)}
+        </details>
+      )}
       <DateOrder {...props} />
       <PrivacyWords {...props} />
     </>

@@ -3,7 +3,8 @@ import { useState } from 'preact/hooks';
 import { useLoaded } from '../../app/hooks';
 import { me } from '../../app/session';
 import { ask } from '../../net/api';
-import type { AccountStorage, Import, Result, StorageUse, UploadList } from '../../net/api';
+import type { AccountStorage, Broadcast, Import, Result } from '../../net/api';
+import type { StorageUse, Upload, UploadList } from '../../net/api';
 import { SelectField } from '../../parts/field';
 import { Pager, pagesAt } from '../../parts/use_list';
 import { size } from '../../storage/size';
@@ -16,12 +17,25 @@ import type { Session } from '../session';
 import { Pairing } from './pairing';
 import { hasOpenQuestions, isQuestion, Questions } from './questions';
 import { roomNotes, type Limits } from './room';
-import { needsAttention, rowsOf, totalsOf, type Row } from './rows';
+import { lackingText } from './row_texts';
+import { needsAttention, rowsOf, totalsOf, type Known, type Row } from './rows';
 import { ReviewTable } from './table';
 
 interface Facts {
-  imports: Map<string, Import>;
+  imports: Map<string, Known>;
+  uploads: Upload[];
   limits: Limits;
+}
+
+/** If the list of videos fails, the review only says that they are published. */
+async function withAudiences(path: string, imports: Import[]): Promise<Known[]> {
+  if (imports.every((one) => one.draft)) return imports;
+  const pages = pagesAt<Broadcast>(`${path}/broadcasts?personal=1`, 'broadcasts', { size: 100 });
+  const videos = (await new Pager(pages).extend(Infinity)) || [];
+  const audiences = new Map(videos.map((video) => [video.broadcast, video.audience ?? 'public']));
+  return imports.map((one) =>
+    one.draft ? one : { ...one, audience: audiences.get(one.broadcast) },
+  );
 }
 
 async function loadFacts(channel: string): Promise<Result<Facts>> {
@@ -42,7 +56,8 @@ async function loadFacts(channel: string): Promise<Result<Facts>> {
     account: account?.ok ? account.value : undefined,
     maxBytes: uploads.value.max_bytes,
   };
-  return { ok: true, value: { imports: new Map(all.map((one) => [one.source, one])), limits } };
+  const imports = new Map((await withAudiences(path, all)).map((one) => [one.source, one]));
+  return { ok: true, value: { imports, uploads: uploads.value.uploads, limits } };
 }
 
 function OldChannel({ session, archive }: { session: Session; archive: Archive }) {
@@ -84,17 +99,17 @@ function Videos({ session, rows }: { session: Session; rows: Row[] }) {
 
 function Plan({ session, reading, facts }: { session: Session; reading: Reading; facts: Facts }) {
   const selection = { ticks: session.ticks.value, oldChannel: session.oldChannel.value };
-  const rows = rowsOf(reading, facts.imports, selection);
+  const rows = rowsOf(reading, facts.imports, selection, facts.uploads);
   const totals = totalsOf(rows);
   const gaps = rows.filter((row) => row.isGap && row.isSelected).length;
-  const lacking = rows.filter((row) => !row.isImportable && !row.video.file).length;
+  const lacking = lackingText(rows, reading.archive.kinds);
   const isWaiting = hasOpenQuestions(reading);
   return (
     <>
       <ExportProblems problems={reading.archive.problems.filter((one) => !isQuestion(one))} />
       <Questions session={session} reading={reading} />
       <OldChannel session={session} archive={reading.archive} />
-      {lacking > 0 && <Note isWarning>{t.importWithoutFile(lacking)}</Note>}
+      {lacking && <Note isWarning>{lacking}</Note>}
       {gaps > 0 && <Note isWarning>{t.importGaps(gaps)}</Note>}
       {roomNotes(facts.limits, totals).map(({ text, isWarning }) => (
         <Note key={text} isWarning={isWarning}>

@@ -1,15 +1,25 @@
 // The videos of the chosen files, and which of them the import takes.
-import type { Import } from '../../net/api';
+import type { Import, Upload } from '../../net/api';
 import type { Video } from '../read';
 import type { Reading } from '../reading';
+import { refusalsIn } from '../run/conversions';
+
+/** `audience` is the present one of a published video. */
+export type Known = Import & { audience?: string };
 
 export interface Row {
   video: Video;
   /** What the channel has of it already. */
-  known?: Import;
+  known?: Known;
+  /** The nodes have refused this file before. */
+  refused?: Upload;
   /** A file that belongs to no video of the export. Only the owner selects those. */
   isLoose: boolean;
-  /** It is missing among published videos, so the owner may have erased it on purpose. */
+  /** A loose file that fits a video without a file. */
+  isCandidate: boolean;
+  /** It is missing among imported videos, or is a draft among published ones. */
+  isOlder: boolean;
+  /** It is older and missing, so the owner may have erased it on purpose. */
   isGap: boolean;
   isImportable: boolean;
   isSelected: boolean;
@@ -27,20 +37,32 @@ const hasAllBytes = (known?: Import) => known !== undefined && known.state !== '
 
 export function rowsOf(
   { archive, loose, choices }: Pick<Reading, 'archive' | 'loose' | 'choices'>,
-  imports: Map<string, Import>,
+  imports: Map<string, Known>,
   { ticks, oldChannel }: Selection,
+  uploads: Upload[] = [],
 ): Row[] {
-  const newestMs = archive.videos
-    .filter((video) => imports.get(video.source)?.draft === false)
-    .reduce((most, { dateMs }) => Math.max(most, dateMs ?? -Infinity), -Infinity);
+  const newestOf = (counts: (known?: Import) => boolean) =>
+    archive.videos
+      .filter((video) => counts(imports.get(video.source)))
+      .reduce((most, { dateMs }) => Math.max(most, dateMs ?? -Infinity), -Infinity);
+  const importedMs = newestOf(hasAllBytes);
+  const publishedMs = newestOf((known) => known?.draft === false);
+  const candidates = new Set(
+    archive.videos.flatMap((video) => (video.file ? [] : video.candidates)),
+  );
+  const refusedUploadOf = refusalsIn(uploads);
   const rowOf = (video: Video, isLoose: boolean): Row => {
     const known = imports.get(video.source);
     const isImportable = known?.state !== 'trashed' && (hasAllBytes(known) || Boolean(video.file));
     const isSelected = isImportable && (ticks.get(video.source) ?? !isLoose);
     const mayFindFile = !video.file && loose.length > 0 && !hasAllBytes(known);
     const isPairable = mayFindFile || choices.pairs?.[video.source] !== undefined;
-    const isGap = isImportable && !known && (video.dateMs ?? Infinity) < newestMs;
-    return { video, known, isLoose, isGap, isImportable, isSelected, isPairable };
+    const refused = known ? undefined : refusedUploadOf(video);
+    const isOlder = !refused && (video.dateMs ?? Infinity) < (known ? publishedMs : importedMs);
+    const isGap = isImportable && !known && isOlder;
+    const isCandidate = isLoose && candidates.has(video.file!);
+    const marks = { isLoose, isCandidate, isOlder, isGap };
+    return { video, known, refused, ...marks, isImportable, isSelected, isPairable };
   };
   const videos = archive.videos.filter((video) => !oldChannel || video.channel === oldChannel);
   // Copies of one file have one source.
@@ -48,8 +70,16 @@ export function rowsOf(
   return [...videos.map((video) => rowOf(video, false)), ...files.map((file) => rowOf(file, true))];
 }
 
-export function needsAttention({ video, known, isLoose, isGap, isPairable }: Row): boolean {
-  return !hasAllBytes(known) && (isLoose || isGap || isPairable || video.problems.length > 0);
+export function needsAttention({
+  video,
+  known,
+  refused,
+  isLoose,
+  isGap,
+  isPairable,
+}: Row): boolean {
+  if (hasAllBytes(known)) return false;
+  return Boolean(refused) || isLoose || isGap || isPairable || video.problems.length > 0;
 }
 
 export interface Totals {

@@ -5,7 +5,7 @@ import { size } from '../../storage/size';
 import { t } from '../../text';
 import { Remarks } from '../parts';
 import type { Video } from '../read';
-import { audienceText, dateText, remarksOf } from './row_texts';
+import { dateText, remarksOf, visibilityText } from './row_texts';
 import type { Row } from './rows';
 
 interface Actions {
@@ -14,7 +14,7 @@ interface Actions {
 }
 
 function VideoRow({ row, tick, pair }: Actions & { row: Row }) {
-  const { video, known } = row;
+  const { video } = row;
   return (
     <tr>
       <td>
@@ -40,7 +40,7 @@ function VideoRow({ row, tick, pair }: Actions & { row: Row }) {
           </p>
         )}
       </th>
-      <td class="small">{known?.draft === false ? t.videoIsPublished : audienceText(video)}</td>
+      <td class="small">{visibilityText(row)}</td>
       <td class="muted small num">{dateText(video)}</td>
       <td class="muted small num r">{video.file && <bdi>{size(video.file.size)}</bdi>}</td>
     </tr>

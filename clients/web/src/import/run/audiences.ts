@@ -30,7 +30,7 @@ async function publishBulk(site: Site, items: Item[], audience: string): Promise
     return [];
   }
   const published = items.filter((item) => answer.value.done.includes(item.broadcast!));
-  for (const item of published) item.isDraft = false;
+  for (const item of published) Object.assign(item, { isDraft: false, audience });
   await finishStep(site, published, 'audience');
   return answer.value.failed.map(({ broadcast, error, message }) => ({
     title: items.find((item) => item.broadcast === broadcast)!.video.title,
@@ -38,9 +38,8 @@ async function publishBulk(site: Site, items: Item[], audience: string): Promise
   }));
 }
 
-export async function applyAudiences(site: Site, items: Item[]): Promise<Omission[]> {
+export async function applyAudiences(site: Site, drafts: Item[]): Promise<Omission[]> {
   const omissions: Omission[] = [];
-  const drafts = items.filter(isPublishable);
   for (const audience of AUDIENCES) {
     for (const bulk of inBulks(drafts.filter((item) => audienceOf(item.video) === audience))) {
       omissions.push(...(await publishBulk(site, bulk, audience)));

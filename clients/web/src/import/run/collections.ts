@@ -72,7 +72,12 @@ async function fill(site: Site, offer: Offer): Promise<Why | undefined> {
   return undefined;
 }
 
-export async function fillCollections(site: Site, offers: Offer[]): Promise<Omission[]> {
+/** `filled` gets the sources of the playlists that are complete. */
+export async function fillCollections(
+  site: Site,
+  offers: Offer[],
+  filled: Set<string>,
+): Promise<Omission[]> {
   const chosen = offers.filter((offer) => offer.isChosen);
   // Also those of unticked playlists, so that a repeat does not tick them again.
   const finished = new Set(offers.flatMap((offer) => offer.items));
@@ -80,7 +85,10 @@ export async function fillCollections(site: Site, offers: Offer[]): Promise<Omis
   for (const offer of chosen) {
     const why = await fill(site, offer);
     if (site.isStopped) return omissions;
-    if (!why) continue;
+    if (!why) {
+      filled.add(offer.playlist.source);
+      continue;
+    }
     omissions.push({ title: offer.playlist.title, why });
     for (const item of offer.items) finished.delete(item);
   }

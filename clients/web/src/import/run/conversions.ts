@@ -1,6 +1,7 @@
 // Learns which uploads the nodes have converted or refused.
 import type { Upload, UploadList } from 'weir-client/api/generated';
 import { refusalOf } from '../../golive/upload_refusal';
+import type { Video } from '../read';
 import { adopt, fail, type Item } from './item';
 import type { Site } from './site';
 
@@ -44,14 +45,20 @@ export async function checkConversions(site: Site, items: Item[]): Promise<void>
   }
 }
 
+/** Finds the upload in which the nodes have refused a video's file. */
+export function refusalsIn(uploads: Upload[]): (video: Video) => Upload | undefined {
+  const refused = uploads.filter(({ reason = '' }) => ABOUT_THE_FILE.includes(reason));
+  const byFile = new Map(refused.map((upload) => [`${upload.source} ${upload.length}`, upload]));
+  return ({ source, file }) => byFile.get(`${source} ${file?.size}`);
+}
+
 /** Fails the videos whose files the nodes have refused before, without sending them again. */
 export async function recallRefusals(site: Site, items: Item[]): Promise<void> {
   const list = await site.ask<UploadList>('GET', '/uploads');
   if (!list.ok) return site.stop(list);
-  const refused = list.value.uploads.filter(({ reason = '' }) => ABOUT_THE_FILE.includes(reason));
-  const byFile = new Map(refused.map((upload) => [`${upload.source} ${upload.length}`, upload]));
+  const refusedUploadOf = refusalsIn(list.value.uploads);
   for (const item of items) {
-    const upload = byFile.get(`${item.video.source} ${item.video.file?.size}`);
+    const upload = refusedUploadOf(item.video);
     if (upload && item.broadcast === undefined) fail(item, refusalOf(upload));
   }
 }

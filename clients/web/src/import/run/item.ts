@@ -23,7 +23,15 @@ export interface Loss {
   failure?: Failure;
 }
 
-export interface Item {
+/** What the review knows of a video. */
+export interface Earlier {
+  /** It is older than those of an earlier import, so the owner may have erased it on purpose. */
+  isOlder?: boolean;
+  /** The one that it has, once it is published. */
+  audience?: string;
+}
+
+export interface Item extends Earlier {
   video: Video;
   state: State;
   /** Also the id of its upload. */
@@ -34,6 +42,8 @@ export interface Item {
   isFresh?: boolean;
   isDraft: boolean;
   pending: ImportStep[];
+  /** The duration that a node has measured. */
+  storedMs?: number;
   /** The length of its unfinished upload. */
   length?: number;
   sent: number;

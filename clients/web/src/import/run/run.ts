@@ -1,11 +1,12 @@
 // An import of chosen videos. It sends one file at a time, and meanwhile follows the conversions.
 import type { Why } from '../../parts/problem';
 import type { Collection as Playlist, Video } from '../read';
-import { applyAudiences, type Omission } from './audiences';
+import { applyAudiences, isPublishable, type Omission } from './audiences';
 import { fillCollections, offersOf, type Offer } from './collections';
 import { checkConversions, recallRefusals } from './conversions';
+import { doubtOf, measureDrafts, type Doubt } from './doubts';
 import { needsExtras, sendExtras } from './extras';
-import { adopt, newItem, type Item, type State } from './item';
+import { adopt, newItem, type Earlier, type Item, type State } from './item';
 import { Pace } from './pace';
 import { cancelUpload, sendVideo } from './sending';
 import { inBulks, Site, type Host, type Wait } from './site';
@@ -27,6 +28,10 @@ export class Run {
   omissions: Omission[] = [];
   /** The playlists that the owner has ticked or unticked, by their sources. */
   readonly ticks = new Map<string, boolean>();
+  /** The playlists that have become collections, by their sources. */
+  readonly filled = new Set<string>();
+  /** The owner wants to publish the drafts with these doubts too. */
+  readonly included = new Set<Doubt>();
   private site: Site | undefined;
 
   /** `changed` is called after any change, so also many times a second. */
@@ -35,8 +40,9 @@ export class Run {
     videos: Video[],
     private readonly playlists: Playlist[],
     private readonly changed: () => void,
+    earlier: Earlier[] = [],
   ) {
-    this.items = videos.map(newItem);
+    this.items = videos.map((video, i) => ({ ...newItem(video), ...earlier[i] }));
   }
 
   /** Waiting for its own conversions is an import's usual state, and needs no word. */
@@ -48,6 +54,14 @@ export class Run {
 
   itemsIn(...states: State[]): Item[] {
     return this.items.filter((item) => states.includes(item.state));
+  }
+
+  /** The drafts to which `publish` gives their audiences. */
+  dueDrafts(): Item[] {
+    return this.items.filter(isPublishable).filter((item) => {
+      const doubt = doubtOf(item);
+      return !doubt || this.included.has(doubt);
+    });
   }
 
   offers(): Offer[] {
@@ -70,10 +84,11 @@ export class Run {
   /** Only the owner can give the drafts their audiences. Editors just fill the collections. */
   publish(withAudiences: boolean): Promise<void> {
     return this.perform('publishing', async (site) => {
-      const drafts = withAudiences ? await applyAudiences(site, this.items) : [];
-      const collections = await fillCollections(site, this.offers());
+      const drafts = withAudiences ? await applyAudiences(site, this.dueDrafts()) : [];
+      const collections = await fillCollections(site, this.offers(), this.filled);
       this.omissions = [...drafts, ...collections];
       if (!site.isStopped && collections.length === 0) this.ticks.clear();
+      this.included.clear();
     });
   }
 
@@ -129,7 +144,10 @@ export class Run {
     for (const item of new Set([...begun, ...waiting])) {
       if (site.isStopped) return;
       item.losses = [];
+      const { broadcast, pending } = item;
       await sendVideo(site, item);
+      // A continued upload keeps the steps with which it began.
+      if (broadcast && item.broadcast === broadcast) item.pending = pending;
       site.changed();
     }
   }
@@ -138,6 +156,7 @@ export class Run {
     while (!site.isStopped) {
       await checkConversions(site, this.items);
       await sendExtras(site, this.itemsIn('finishing').slice(0, EXTRAS_AT_ONCE));
+      await measureDrafts(site, this.items);
       site.changed();
       if (this.itemsIn('finishing').length > 0) continue;
       if (this.itemsIn('waiting', 'sending', 'converting').length === 0) return;

@@ -179,10 +179,6 @@ export function readTakeout(
   for (const video of videos) video.chapters = chaptersIn(video.description);
 
   const inDoubt = attachFiles(videos, rows.nameless, files);
-  const lacking = videos.filter((video) => video.problems.some((p) => p.code === 'no_file')).length;
-  if (lacking > 0 && !tables.some((table) => table.needsOwner)) {
-    rows.problems.push({ code: 'missing_files', detail: String(lacking) });
-  }
   const playlists = readPlaylists(others, [...found.keys()], (word) => rows.privacyOf(word));
   const problems = [...rows.problems, ...playlists.problems];
   return { videos, byName: videos, collections: playlists.collections, problems, tables, inDoubt };
