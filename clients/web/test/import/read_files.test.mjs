@@ -69,6 +69,51 @@ test('pieces: a large entry is read only as far as it is asked for', async () =>
   await assert.rejects(running, { code: 'unreadable' });
 });
 
+for (const flags of [[], ['-0']]) {
+  test(`pieces: what was read is released at once (zip ${flags})`, async () => {
+    const zip = fromDisk(zipOf([['a.mp4', randomBytes(12 * MIB).fill(7, 0, MIB)]], flags));
+    const file = await onlyFile(zip);
+    const seen = [];
+    const note = (bytes) => (seen.push(bytes), bytes);
+    const slice = zip.slice.bind(zip);
+    zip.slice = (from, to) => ({ arrayBuffer: () => slice(from, to).arrayBuffer().then(note) });
+    async function* content() {
+      for await (const chunk of file.content()) yield note(chunk);
+    }
+    const heldBytes = () => seen.reduce((sum, bytes) => sum + bytes.byteLength, 0);
+    const pieces = read.openPieces({ ...file, content });
+    for (let at = 0; at < file.size; at += MIB) {
+      assert.equal((await pieces.read(at, at + MIB)).size, MIB);
+      assert.ok(heldBytes() < 6 * MIB, `${heldBytes()} bytes at ${at}`);
+    }
+    pieces.close();
+    assert.ok(heldBytes() < MIB, `${heldBytes()} bytes`);
+  });
+}
+
+test('pieces: skipping bytes also provokes collections, and survives a refusal', async (t) => {
+  const file = await onlyFile(fromDisk(zipOf([['a.mp4', randomBytes(18 * MIB)]], ['-0'])));
+  const { ArrayBuffer } = globalThis;
+  t.after(() => Object.assign(globalThis, { ArrayBuffer }));
+  let ballasts = 0;
+  globalThis.ArrayBuffer = new Proxy(ArrayBuffer, {
+    construct(real, [length]) {
+      if (length < 64 * MIB) return new real(length);
+      ballasts++;
+      throw new RangeError('no memory');
+    },
+  });
+  assert.equal((await read.openPieces(file).read(17 * MIB, file.size)).size, MIB);
+  assert.ok(ballasts >= 2, `${ballasts} times`);
+});
+
+test('pieces: a wrong checksum alone makes an entry damaged', async () => {
+  for (const flags of [[], ['-0']]) {
+    const zip = edited(zipOf([['a.mp4', FILM]], flags), (entry) => (entry[16] ^= 1));
+    await assert.rejects(read.readWhole(await onlyFile(zip)), { code: 'damaged' });
+  }
+});
+
 test('pieces: a file that was removed is not called damaged', async () => {
   const zip = fromDisk(zipOf([['a.mp4', FILM]]));
   const file = await onlyFile(zip);

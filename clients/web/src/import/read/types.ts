@@ -56,8 +56,8 @@ export interface SourceFile {
   headHash?: number;
   /** A fault that is known without reading the file. */
   fault?: Fault;
-  /** The stream fails at its end if the checksum is wrong. */
-  content: Blob | (() => ReadableStream<Uint8Array>);
+  /** The chunks belong to the caller. They end with an error if the checksum is wrong. */
+  content: Blob | (() => AsyncGenerator<Uint8Array<ArrayBuffer>>);
 }
 
 export interface Chapter {

@@ -2,6 +2,7 @@
 import { LIMITS } from '../limits';
 import type { Fault, SourceFile } from '../types';
 import { extensionOf } from './names';
+import { release, type Bytes } from './release';
 
 export class ReadError extends Error {
   constructor(
@@ -34,24 +35,23 @@ export function faultOf(error: unknown): Fault {
   return /^(NotReadable|NotFound|Security|Abort)Error$/.test(name) ? 'unreadable' : 'damaged';
 }
 
-/** The bytes from `start` to `end` of a stream. */
+/** The bytes from `start` to `end` of a stream. It releases those that it has passed. */
 class StreamWindow {
   start = 0;
   private end = 0;
-  private chunks: Uint8Array[] = [];
-  private readonly reader: ReadableStreamDefaultReader<Uint8Array>;
+  private chunks: Bytes[] = [];
+  private isClosed = false;
 
   constructor(
-    stream: ReadableStream<Uint8Array>,
+    private readonly stream: AsyncGenerator<Bytes>,
     private readonly size: number,
-  ) {
-    this.reader = stream.getReader();
-  }
+  ) {}
 
-  async moveTo(from: number, to: number): Promise<Uint8Array<ArrayBuffer>[]> {
+  async moveTo(from: number, to: number): Promise<Blob> {
     this.dropBefore(from);
     while (this.end < to || to === this.size) {
-      const { done, value } = await this.reader.read();
+      const { done, value } = await this.stream.next();
+      if (this.isClosed) throw new Error('the entry was closed');
       if (done) break;
       this.chunks.push(value);
       this.end += value.length;
@@ -60,21 +60,24 @@ class StreamWindow {
     }
     if (this.end < to) throw new Error('the entry is shorter than it says');
     let at = this.start;
-    return this.chunks.map((chunk) => {
+    const parts = this.chunks.map((chunk) => {
       const part = chunk.subarray(Math.max(from - at, 0), Math.max(to - at, 0));
       at += chunk.length;
-      return part as Uint8Array<ArrayBuffer>;
+      return part;
     });
+    return new Blob(parts);
   }
 
   close(): void {
-    this.chunks = [];
-    this.reader.cancel().catch(() => undefined);
+    this.isClosed = true;
+    this.dropBefore(this.end);
+    this.stream.return(undefined).catch(() => undefined);
   }
 
   private dropBefore(position: number): void {
     while (this.chunks.length > 0 && this.start + this.chunks[0].length <= position) {
-      this.start += this.chunks.shift()!.length;
+      this.start += this.chunks[0].length;
+      release(this.chunks.shift()!);
     }
   }
 }
@@ -116,10 +119,7 @@ class FilePieces implements Pieces {
     }
     if (this.window && from < this.window.start) this.forget();
     this.window ??= new StreamWindow(content(), this.size);
-    const parts = await this.window.moveTo(from, to);
-    // A cancelled stream ends like an intact one, but without the check.
-    if (this.isClosed) throw new ReadError('unreadable', path);
-    return new Blob(parts);
+    return this.window.moveTo(from, to);
   }
 
   private forget(): void {

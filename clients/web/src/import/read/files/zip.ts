@@ -1,34 +1,21 @@
 // Lists a ZIP file, and reads nothing but its directory.
-// This entry point of zip.js has no inflater, which would exceed the screen's size. It uses the
-// browser's DecompressionStream.
-import {
-  configure,
-  Reader,
-  ZipReader,
-  type FileEntry,
-} from '@zip.js/zip.js/lib/zip-core-custom.js';
+// This entry point of zip.js has no inflater, which would exceed the screen's size.
+import { Reader, ZipReader, type FileEntry } from '@zip.js/zip.js/lib/zip-core-custom.js';
 import { LIMITS } from '../limits';
 import type { Fault, ProblemCode, SourceFile } from '../types';
+import { chunksOf, DEFLATE, readSlice, STORED } from './entry';
 import { cleanPath, nameOf } from './names';
 import { faultOf } from './pieces';
 import { japanese } from './text';
 
-// An entry occupies one of `maxWorkers` while its upload waits, also without web workers.
-configure({ useWebWorkers: false, maxWorkers: 64 });
-
-/** No browser reads Deflate64, which Windows uses for files above 2 GiB. */
-const STORED = 0;
-const DEFLATE = 8;
-
-/** Reads only on request. How far `Blob.stream()` reads ahead is up to the browser. */
 class SliceReader extends Reader<Blob> {
   constructor(private readonly blob: Blob) {
     super(blob);
     this.size = blob.size;
   }
 
-  async readUint8Array(offset: number, length: number): Promise<Uint8Array<ArrayBuffer>> {
-    return new Uint8Array(await this.blob.slice(offset, offset + length).arrayBuffer());
+  readUint8Array(offset: number, length: number): Promise<Uint8Array<ArrayBuffer>> {
+    return readSlice(this.blob, offset, length);
   }
 }
 
@@ -39,17 +26,17 @@ function faultOfEntry(entry: FileEntry): Fault | undefined {
   return entry.uncompressedSize > most ? 'expands' : undefined;
 }
 
-function fileOf(entry: FileEntry, archive: string): SourceFile {
+function fileOf(entry: FileEntry, zip: File): SourceFile {
   const path = cleanPath(entry.filename);
   return {
     // Without the archive's name, so that a part that was downloaded twice counts once.
     id: `${path}:${entry.uncompressedSize}:${entry.crc32}`,
     path,
     name: nameOf(path),
-    archive,
+    archive: zip.name,
     size: entry.uncompressedSize,
     fault: faultOfEntry(entry),
-    content: () => entry.createReadable({ checkCrc32: true }),
+    content: () => chunksOf(zip, entry),
   };
 }
 
@@ -72,7 +59,7 @@ export async function listZip(zip: File, room: number): Promise<SourceFile[] | P
     decodeText: (bytes, encoding) => (/^utf-?8$/i.test(encoding) ? undefined : japanese(bytes)),
   });
   const mostBytes = Math.max(zip.size * LIMITS.expansion, LIMITS.freeArchiveBytes);
-  // Without 'deflate-raw', zip.js uses the format 'gzip'. Safari has neither before 16.4.
+  // Safari has it since 16.4.
   const canInflate = typeof DecompressionStream === 'function';
   const files: SourceFile[] = [];
   let entries = 0;
@@ -84,7 +71,7 @@ export async function listZip(zip: File, room: number): Promise<SourceFile[] | P
       if (entries > room) return 'too_many_files';
       if (bytes > mostBytes) return 'expands';
       if (entry.compressionMethod === DEFLATE && !canInflate) return 'old_browser';
-      if (!entry.directory) files.push(fileOf(entry, zip.name));
+      if (!entry.directory) files.push(fileOf(entry, zip));
     }
   } catch (error) {
     return whyUnlisted(zip, error);
