@@ -23,6 +23,7 @@ const ELSEWHERE = [
   [/^weir user sso/, 'tests/e2e/accounts/sso_switch.test.mjs'],
   [/^weir https/, 'tests/e2e/hosting/certificate_names.test.mjs'],
   [/^weir domain move/, 'tests/trials/service.test.mjs'],
+  [/whisper|^models\/download/, 'tests/trials/whisper.test.mjs'],
   [/^weir cluster add/, 'tests/e2e/cluster/commands.test.mjs'],
   [/^weir doctor .*--(mail-to|instance)/, 'tests/e2e/cluster/doctor.test.mjs'],
   [/^(cmake |\.\/dev (test|sim|damage|package|arm64|bench))/, 'dev'],
@@ -81,6 +82,13 @@ const BEFORE = [
   [
     /^weir proxy/,
     'export WEIR_SITE_URL=https://live.example.org WEIR_HTTP_TRUSTED_PROXIES=10.0.0.9',
+  ],
+  [
+    /canoes\.mp4/,
+    `cp film.mp4 canoes.mp4
+     ffmpeg -v error -i film.mp4 -frames:v 1 canoes.webp
+     echo 'Down the river.' >canoes.description
+     printf '0:00 Start\\n0:02 Finish\\n' >chapters.txt`,
   ],
   [/^weir trash erase/, 'weir channel delete bob'],
   [/^weir broadcast cut/, goLive('alice_live')],
