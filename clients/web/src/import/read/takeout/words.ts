@@ -38,7 +38,8 @@ const HEADERS: Record<Role | 'language' | 'channel' | 'playlist', string> = {
 const PATTERNS = new Map(
   Object.entries(HEADERS).map(([role, words]) => {
     const parts = words.split(' ').map((word) => {
-      const [start, end] = [word.startsWith('^') ? ' ' : '', word.endsWith('$') ? ' ' : ''];
+      const start = word.startsWith('^') ? ' ' : '';
+      const end = word.endsWith('$') ? ' ' : '';
       return start + folded(word) + end;
     });
     return [role, new RegExp(parts.join('|'))];
