@@ -43,33 +43,48 @@ static int64_t time_s(const char *text)
     return seconds;
 }
 
-/* Asks `date` for every 20th day, and for both sides of each change. `tz` names the same zone. */
-static void compare(const struct zone *zone, const char *tz, const char *from)
+#define SAMPLES_MAX (2000 + 2 * ZONE_CHANGES_MAX)
+
+/* Every 20th day, and both sides of each change. Returns their number. */
+static size_t sample_times(const struct zone *zone, int64_t from_s, int64_t ret_times[SAMPLES_MAX])
 {
-    struct bytes command;
-    char line[64];
-    unsigned n_lines = 0;
-    bytes_init(&command, 100000);
-    bytes_printf(&command, "printf '@%%s\\n' $(seq %" PRId64 " %d %" PRId64 ")", time_s(from),
-                 20 * ZONE_DAY_S, time_s("2099-12-01T00:00"));
+    size_t n = 0;
+    for (int64_t at_s = from_s; at_s <= time_s("2099-12-01T00:00"); at_s += 20LL * ZONE_DAY_S) {
+        ret_times[n++] = at_s;
+    }
     for (uint32_t i = 0; i < zone->n_changes; i++) {
-        int64_t at_s = zone->changes[i].at_s;
-        if (at_s > time_s(from)) {
-            bytes_printf(&command, " %" PRId64 " %" PRId64, at_s - 1, at_s);
+        if (zone->changes[i].at_s > from_s) {
+            ret_times[n++] = zone->changes[i].at_s - 1;
+            ret_times[n++] = zone->changes[i].at_s;
         }
     }
-    bytes_printf(&command, " | TZ='%s' date -f - '+%%s %%z'", tz);
+    return n;
+}
+
+/* Asks `date` for the offsets. `tz` names the same zone. The responses are matched by their order,
+ * because `date` derives its %s from the local time, which is ambiguous in a repeated hour. */
+static void compare(const struct zone *zone, const char *tz, const char *from)
+{
+    static int64_t times[SAMPLES_MAX];
+    const size_t n_times = sample_times(zone, time_s(from), times);
+    struct bytes command;
+    assert_true(n_times > 1000);
+    bytes_init(&command, 100000);
+    bytes_printf(&command, "printf '@%%s\\n'");
+    for (size_t i = 0; i < n_times; i++) {
+        bytes_printf(&command, " %" PRId64, times[i]);
+    }
+    bytes_printf(&command, " | TZ='%s' date -f - +%%z", tz);
     bytes_put_u8(&command, 0);
     FILE *answers = popen((const char *)command.data, "r");
     assert_non_null(answers);
-    for (; fgets(line, sizeof(line), answers) != NULL; n_lines++) {
-        char *rest = NULL;
-        int64_t at_s = strtoll(line, &rest, 10);
-        long hhmm = strtol(rest, NULL, 10);
-        assert_int_equal(zone_offset_s(zone, at_s), hhmm / 100 * 3600 + hhmm % 100 * 60);
+    for (size_t i = 0; i < n_times; i++) {
+        char line[64];
+        assert_non_null(fgets(line, sizeof(line), answers));
+        long hhmm = strtol(line, NULL, 10);
+        assert_int_equal(zone_offset_s(zone, times[i]), hhmm / 100 * 3600 + hhmm % 100 * 60);
     }
     assert_int_equal(pclose(answers), 0);
-    assert_true(n_lines > 1000);
     bytes_close(&command);
 }
 
