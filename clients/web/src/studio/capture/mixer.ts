@@ -1,10 +1,10 @@
-// Mixes the microphone and a screen's sound into one track, which outlasts changes of the devices.
+// Mixes the microphone, a screen's sound and speakers into one track, which outlasts their changes.
 import { signal } from '@preact/signals';
-import { DeviceClock } from './device_clock';
+import { DeviceClock, timeBeside } from './device_clock';
+import { levelOf } from './level';
 import { BLOCK_MS, CHANNELS, SAMPLE_RATE, type SoundBlock } from './sound_block';
 import tapUrl from './tap?worker&url';
 
-const METER_RANGE_DB = 60;
 const METER_BLOCKS = 5;
 
 /** Firefox 140 connects devices only to a context at the sound card's rate. */
@@ -34,6 +34,8 @@ export class Mixer {
   private readonly inputs = new Map<string, AudioNode>();
   private blocks = 0;
   private peak = 0;
+  /** From the context's time to the time that its blocks get. */
+  private contextOffsetMs = -Infinity;
 
   /** False if the browser keeps the context suspended, as Firefox does without a sound output. */
   get hasStarted(): boolean {
@@ -63,6 +65,11 @@ export class Mixer {
     this.inputs.set(name, input);
   }
 
+  /** The time that the audio which is being mixed now will get. */
+  nowMs(): number {
+    return timeBeside(1000 * this.context.currentTime + this.contextOffsetMs, performance.now());
+  }
+
   newTrack(): MediaStreamTrack {
     const output = this.context.createMediaStreamDestination();
     this.bus.connect(output);
@@ -73,14 +80,14 @@ export class Mixer {
     void this.context.close();
   }
 
-  private take({ samples, dateMs }: SoundBlock): void {
+  private take({ samples, dateMs, contextMs }: SoundBlock): void {
     const startedMs = performance.now() - Math.max(0, Date.now() - dateMs) - BLOCK_MS;
     const atMs = this.clock.map(this.blocks++ * BLOCK_MS, startedMs);
+    this.contextOffsetMs = atMs + BLOCK_MS - contextMs;
     this.onSound?.(samples, atMs);
     for (const sample of samples) this.peak = Math.max(this.peak, Math.abs(sample));
     if (this.blocks % METER_BLOCKS !== 0) return;
-    const share = 1 + (20 * Math.log10(this.peak)) / METER_RANGE_DB;
-    this.level.value = Math.round(100 * Math.min(1, Math.max(0, share)));
+    this.level.value = levelOf(this.peak);
     this.peak = 0;
   }
 }

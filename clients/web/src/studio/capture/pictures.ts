@@ -1,4 +1,4 @@
-// The newest picture of a camera or a screen.
+// The newest picture of a camera, a screen or a speaker. It outlasts the end of the track.
 import { DeviceClock } from './device_clock';
 
 declare const MediaStreamTrackProcessor:
@@ -25,19 +25,27 @@ function fromFrames(frames: ReadableStream<VideoFrame>, report: (atMs: number) =
   const reader = frames.getReader();
   const clock = new DeviceClock();
   let image: VideoFrame | undefined;
+  let isClosed = false;
   const follow = async () => {
-    do {
+    for (;;) {
       const next = await reader.read().catch(() => undefined);
+      if (!next?.value) return;
+      if (isClosed) return next.value.close();
       image?.close();
-      image = next?.value;
-      if (image) report(clock.map(image.timestamp / 1000, performance.now()));
-    } while (image);
+      image = next.value;
+      report(clock.map(image.timestamp / 1000, performance.now()));
+    }
   };
   void follow();
   return {
     reports: true,
     newest: () => image && { image, width: image.displayWidth, height: image.displayHeight },
-    close: () => void reader.cancel().catch(() => undefined),
+    close() {
+      isClosed = true;
+      image?.close();
+      image = undefined;
+      reader.cancel().catch(() => undefined);
+    },
   };
 }
 

@@ -1,7 +1,9 @@
 // Draws what viewers see: the camera, the screen, both, or the channel's name. A camera alone sets
 // the pace. Otherwise a ticker does, because a still screen delivers no pictures.
+import type { Box } from './layout';
 import { picturesOf, type Picture, type Pictures, type Size } from './pictures';
 import Ticker from './ticker?worker&inline';
+import { drawCard, drawPicture } from './tiles';
 
 export const FRAME_RATE = 30;
 const FRAME_MS = 1000 / FRAME_RATE;
@@ -22,11 +24,20 @@ function limit({ width, height }: Size, lines: number): Size {
   return { width: even(width), height: even(height) };
 }
 
+/** Arranges the picture while a stage is open. The picture's size is then fixed. */
+export interface Director {
+  /** The time for a picture that is drawn now. */
+  nowMs(): number;
+  /** `drawLocal` draws this page's devices, and returns false if they have no picture. */
+  draw(pen: CanvasRenderingContext2D, drawLocal: (box: Box, mayCut: boolean) => boolean): void;
+}
+
 export class Scene {
   readonly canvas = Object.assign(document.createElement('canvas'), CARD);
   onPicture?: (atMs: number) => void;
   /** While devices change, the last picture stays. */
   isChanging = false;
+  director?: Director;
   private readonly pen = this.canvas.getContext('2d', { alpha: false })!;
   private readonly ticker = new Ticker();
   private readonly inputs: { camera?: Pictures; screen?: Pictures } = {};
@@ -34,7 +45,7 @@ export class Scene {
   private wanted = { ...CARD, sinceMs: 0 };
 
   constructor(
-    private readonly name: string,
+    readonly name: string,
     public lines: number,
   ) {
     this.ticker.onmessage = () => this.tick();
@@ -43,7 +54,7 @@ export class Scene {
 
   setInput(kind: 'camera' | 'screen', stream: MediaStream | undefined): void {
     const report = (atMs: number) => {
-      if (kind === 'camera' && !this.inputs.screen) this.draw(atMs);
+      if (kind === 'camera' && !this.inputs.screen && !this.director) this.draw(atMs);
     };
     this.inputs[kind]?.close();
     this.inputs[kind] = stream && picturesOf(stream.getVideoTracks()[0], report);
@@ -55,17 +66,17 @@ export class Scene {
 
   private tick(): void {
     const { camera, screen } = this.inputs;
-    const pauseMs = camera?.reports && !screen ? CAMERA_LATE_MS : FRAME_MS / 3;
-    if (performance.now() - this.drawnMs >= pauseMs) this.draw(performance.now());
+    const pauseMs = camera?.reports && !screen && !this.director ? CAMERA_LATE_MS : FRAME_MS / 3;
+    if (performance.now() - this.drawnMs < pauseMs) return;
+    this.draw(this.director?.nowMs() ?? performance.now());
   }
 
   private draw(atMs: number): void {
     const { camera, screen } = this.inputs;
     const main = (screen ?? camera)?.newest();
-    const inset = screen && camera?.newest();
-    if (main) this.drawMain(main);
-    else if (!camera && !screen && !this.isChanging) this.drawCard();
-    if (main && inset) this.drawInset(inset);
+    if (this.director) this.drawStage(this.director);
+    else if (main) this.drawMain(main);
+    else if (!camera && !screen && !this.isChanging) this.drawName();
     this.onPicture?.(atMs);
     this.drawnMs = performance.now();
   }
@@ -79,35 +90,41 @@ export class Scene {
     pen.fillRect(0, 0, canvas.width, canvas.height);
   }
 
-  private fit({ width, height }: Size, share: number): [number, number] {
-    const scale = share * Math.min(this.canvas.width / width, this.canvas.height / height);
-    return [Math.round(width * scale), Math.round(height * scale)];
+  private drawMain(main: Picture): void {
+    this.clear(limit(main, this.lines), '#000');
+    this.drawDevices(this.whole(), false);
   }
 
-  private drawMain(picture: Picture): void {
-    this.clear(limit(picture, this.lines), '#000');
-    const { width, height } = this.canvas;
-    const [w, h] = this.fit(picture, 1);
-    this.pen.drawImage(picture.image, (width - w) / 2, (height - h) / 2, w, h);
+  private drawStage(director: Director): void {
+    this.clear({ width: (this.lines * 16) / 9, height: this.lines }, '#000');
+    director.draw(this.pen, (box, mayCut) => this.drawDevices(box, mayCut));
   }
 
-  private drawInset(picture: Picture): void {
-    const { width, height } = this.canvas;
-    const [w, h] = this.fit(picture, INSET_SHARE);
-    const margin = Math.round(width * INSET_MARGIN);
-    this.pen.drawImage(picture.image, width - w - margin, height - h - margin, w, h);
+  private whole(): Box {
+    return { x: 0, y: 0, width: this.canvas.width, height: this.canvas.height };
   }
 
-  private drawCard(): void {
-    this.clear(CARD, '#0c2126');
-    const { width, height } = this.canvas;
-    const font = `700 ${height / 8}px system-ui, sans-serif`;
-    Object.assign(this.pen, {
-      font,
-      fillStyle: '#e8f3f2',
-      textAlign: 'center',
-      textBaseline: 'middle',
-    });
-    this.pen.fillText(this.name, width / 2, height / 2, width * 0.9);
+  /** False if no device has a picture. */
+  private drawDevices(box: Box, mayCut: boolean): boolean {
+    const { camera, screen } = this.inputs;
+    const main = (screen ?? camera)?.newest();
+    const inset = screen && camera?.newest();
+    if (!main) return false;
+    drawPicture(this.pen, main, box, mayCut && !screen);
+    if (inset) this.drawInset(inset, box);
+    return true;
+  }
+
+  private drawInset({ image, width, height }: Picture, box: Box): void {
+    const scale = INSET_SHARE * Math.min(box.width / width, box.height / height);
+    const [w, h] = [Math.round(width * scale), Math.round(height * scale)];
+    const margin = Math.round(box.width * INSET_MARGIN);
+    const [right, bottom] = [box.x + box.width - margin, box.y + box.height - margin];
+    this.pen.drawImage(image, right - w, bottom - h, w, h);
+  }
+
+  private drawName(): void {
+    this.clear(CARD, '#000');
+    drawCard(this.pen, this.name, this.whole());
   }
 }

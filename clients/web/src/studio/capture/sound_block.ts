@@ -8,4 +8,6 @@ export interface SoundBlock {
   samples: Float32Array<ArrayBuffer>;
   /** Date.now() at its end: a worklet shares no other clock with the page. */
   dateMs: number;
+  /** The AudioContext's time at its end. */
+  contextMs: number;
 }

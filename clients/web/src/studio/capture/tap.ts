@@ -3,6 +3,7 @@ import { Resampler } from './resampler';
 import { BLOCK_FRAMES, CHANNELS, type SoundBlock } from './sound_block';
 
 declare const sampleRate: number;
+declare const currentTime: number;
 declare class AudioWorkletProcessor {
   readonly port: MessagePort;
 }
@@ -24,7 +25,8 @@ class Tap extends AudioWorkletProcessor {
     }
     if (++this.filled < BLOCK_FRAMES) return;
     this.filled = 0;
-    this.port.postMessage({ samples: this.samples, dateMs: Date.now() } satisfies SoundBlock);
+    const times = { dateMs: Date.now(), contextMs: 1000 * currentTime };
+    this.port.postMessage({ samples: this.samples, ...times } satisfies SoundBlock);
   }
 }
 

@@ -1,7 +1,7 @@
 // Keeps a broadcast going: after a failure, it connects to the next node.
 import { signal } from '@preact/signals';
+import { originAfter } from '../../net/next_origin';
 import * as nodes from '../../net/nodes';
-import { passFor } from '../../net/pass';
 import type { Problem } from '../problem';
 import { phase } from '../state';
 
@@ -12,12 +12,6 @@ const OUTAGE_LIMIT_MS = 300_000;
 const END_LIMIT_MS = 45_000;
 /** The page's own lost session holds the channel for some seconds. */
 const BUSY_TRIES = 5;
-
-function originAfter(failed: string): string {
-  const all = [...new Set([location.origin, ...nodes.trusted()])].sort();
-  const usable = all.filter((origin) => origin === location.origin || passFor(origin));
-  return usable[(usable.indexOf(failed) + 1) % usable.length];
-}
 
 export abstract class Sender {
   readonly line = signal({ bps: 0, isSlow: false });
@@ -38,7 +32,7 @@ export abstract class Sender {
       if (!mayPass || performance.now() - sinceMs > this.limitMs()) return problem;
       if (phase.peek() === 'live') phase.value = 'reconnecting';
       await nodes.sleep(Math.min(RETRY_MS * failures++, RETRY_MAX_MS));
-      origin = originAfter(origin);
+      origin = originAfter(origin, true);
     }
   }
 

@@ -1,0 +1,56 @@
+// What a page receives from one other person. It outlasts that person's pairs.
+import { batch, signal } from '@preact/signals';
+import { levelOf } from '../../studio/capture/level';
+import type { Pair } from './pair';
+
+/** `away`: it has been connected before. */
+export type LinkState = 'connecting' | 'connected' | 'away';
+
+export class Peer {
+  /** Show it in a muted element. It stays while the link is away, so its last frame does too. */
+  readonly stream = signal<MediaStream | undefined>(undefined);
+  readonly link = signal<LinkState>('connecting');
+  /** From 0 to 100. It is 0 for a person whom this page must not hear. */
+  readonly level = signal(0);
+  /** False without a camera, and while a thin line carries only audio. Kept while away. */
+  readonly hasVideo = signal(false);
+  /** The browser plays audio only after a click. */
+  isBlocked = false;
+  /**
+   * Chromium cancels echo only for remote audio that an element plays, and passes it to an
+   * AudioContext only meanwhile. So the element also plays while it is muted.
+   */
+  private readonly player = Object.assign(new Audio(), { muted: true });
+
+  setAudible(isAudible: boolean): void {
+    this.player.muted = !isAudible;
+  }
+
+  /** Takes over the state of the person's present pair. */
+  follow(pair: Pair | undefined): void {
+    batch(() => {
+      if (!pair?.isConnected) {
+        if (this.link.peek() === 'connected') this.link.value = 'away';
+        this.level.value = 0;
+        return;
+      }
+      this.link.value = 'connected';
+      this.level.value = this.player.muted ? 0 : levelOf(pair.amplitude);
+      this.hasVideo.value = pair.receivesVideo ?? this.hasVideo.peek();
+      if (!pair.stream || pair.stream === this.stream.peek()) return;
+      this.stream.value = pair.stream;
+      this.player.srcObject = new MediaStream(pair.stream.getAudioTracks());
+      this.play();
+    });
+  }
+
+  play(): void {
+    if (!this.player.srcObject) return;
+    this.isBlocked = false;
+    this.player.play().catch((error: Error) => (this.isBlocked = error.name === 'NotAllowedError'));
+  }
+
+  close(): void {
+    this.player.srcObject = null;
+  }
+}
