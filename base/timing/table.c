@@ -75,6 +75,15 @@ const struct timing_row timing_table[TIMINGS] = {
     ROW(CALL_CHAT_ROOM, DEADLINE, 2000, 1000, 30000,
         "A chatter waits for the command that concerns another room."),
 
+    /* The room of a stage */
+    ROW(CALL_STAGE_ROOM, FAILOVER, 500, 250, 5000,
+        "A page that joins a stage waits for the replies of all homes, also while one is frozen."),
+    ROW(STAGE_HELLO, DEADLINE, 5000, 500, 30000,
+        "A stage's socket that has not said who it is must not keep its place."),
+    ROW(STAGE_BEHIND, FAILOVER, 8000, 2000, 60000,
+        "A room closes when its home has not caught up with the log for so long, because it could "
+        "miss a removal. This outlasts an election."),
+
     /* The calls of encoders and media */
     ROW(CALL_CHANNEL_STATE, FAILOVER, 1000, 500, 1000,
         "A session needs a current copy of its channel, so it soon asks the next home."),

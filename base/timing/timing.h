@@ -48,6 +48,11 @@ enum timing {
     TIMING_CALL_VIEWER_REPORT,
     TIMING_CALL_CHAT_ROOM,
 
+    /* The room of a stage */
+    TIMING_CALL_STAGE_ROOM,
+    TIMING_STAGE_HELLO,
+    TIMING_STAGE_BEHIND,
+
     /* The calls of encoders and media */
     TIMING_CALL_CHANNEL_STATE,
     TIMING_CALL_STANDBY,

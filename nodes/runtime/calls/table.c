@@ -13,6 +13,7 @@
 #include "proto/calls/media.pb-c.h"
 #include "proto/calls/settings.pb-c.h"
 #include "proto/calls/speech.pb-c.h"
+#include "proto/calls/stage_room.pb-c.h"
 #include "proto/calls/tasks.pb-c.h"
 #include "proto/calls/verdict.pb-c.h"
 #include "proto/calls/whip.pb-c.h"
@@ -40,6 +41,7 @@ const struct call_type call_types[] = {
     {CALL(chat_room), CALL_HOME, CALL_READ, .key = "room", .timeout = TIMING_CALL_CHAT_ROOM},
     {CALL(chat_send), CALL_HOME, CALL_IDEMPOTENT, .key = "room", .timeout = TIMING_CALL_API_STEP},
     {CALL(chat_chatters), CALL_ALL_NODES, CALL_READ, .timeout = TIMING_CALL_NODE_STATE},
+    {CALL(stage_room), CALL_ALL_NODES, CALL_READ, .timeout = TIMING_CALL_STAGE_ROOM},
 
     /* Encoders and media */
     {CALL(channel_state), CALL_HOME, CALL_READ, .key = "name",

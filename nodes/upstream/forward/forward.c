@@ -372,8 +372,9 @@ static int request_send(struct request *r)
     static const struct outbound_events plain = {on_head, on_body, on_done, NULL};
     static const struct outbound_events upgrading = {on_head, on_body, on_done, on_upgraded};
     const struct forwarder *f = r->forwarder;
-    bool may_upgrade =
-        f->scope == FORWARD_ALL || strcmp(http_path(r->ex), TUNNEL_PUBLISH_PATH) == 0;
+    const char *path = http_path(r->ex);
+    bool may_upgrade = f->scope == FORWARD_ALL || strcmp(path, TUNNEL_PUBLISH_PATH) == 0 ||
+                       strcmp(path, TUNNEL_STAGE_PATH) == 0;
     bool upgrades = may_upgrade && http_request_head(r->ex)->upgrade;
     char target[TARGET_MAX];
     struct outbound_request request = {.key = http_destination(r->ex),

@@ -5,8 +5,9 @@
 
 #include "net/http.h"
 
-/* The WebSocket of a page that broadcasts. Every forwarder tunnels it. */
+/* The WebSockets of a page that broadcasts, and of one on a stage. Every forwarder tunnels them. */
 #define TUNNEL_PUBLISH_PATH "/api/publish"
+#define TUNNEL_STAGE_PATH   "/api/stage"
 
 /* Answers `ex` with 101 and `headers`, then with the `early` bytes. Takes ownership of `node`. The
  * tunnel is in `tunnels` while it is open. */
