@@ -87,31 +87,54 @@ static void on_read(uv_stream_t *pipe, ssize_t n, const uv_buf_t *buf)
     }
 }
 
-int process_udp_socket(const char *host, uint16_t port, int *ret_fd, struct error *err)
+static bool bind_socket(int fd, int type, const struct sockaddr_storage *address)
 {
     const int off = 0;
+    const int on = 1;
+    if (address->ss_family == AF_INET6) {
+        (void)setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof(off));
+    }
+    if (type == SOCK_DGRAM) {
+        return bind(fd, (const struct sockaddr *)address, sizeof(*address)) == 0;
+    }
+    (void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
+    return bind(fd, (const struct sockaddr *)address, sizeof(*address)) == 0 &&
+           listen(fd, SOMAXCONN) == 0;
+}
+
+static int open_socket(int type, const char *host, uint16_t port, int *ret_fd, struct error *err)
+{
+    const int flags = type == SOCK_STREAM ? SOCK_CLOEXEC | SOCK_NONBLOCK : SOCK_CLOEXEC;
     struct sockaddr_storage address;
     if (net_local_address(host, port, &address) != 0) {
         return error_set(err, WEIR_ECONFIG, "listen on %s: the name has no address", host);
     }
-    int fd = socket(address.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    int fd = socket(address.ss_family, type | flags, 0);
     if (fd < 0 && errno == EAFNOSUPPORT && host[0] == '\0') { /* a machine without IPv6 */
         (void)net_local_address("0.0.0.0", port, &address);
-        fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+        fd = socket(AF_INET, type | flags, 0);
     }
-    if (fd >= 0 && address.ss_family == AF_INET6) {
-        (void)setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof(off));
-    }
-    if (fd >= 0 && bind(fd, (const struct sockaddr *)&address, sizeof(address)) == 0) {
+    if (fd >= 0 && bind_socket(fd, type, &address)) {
         *ret_fd = fd;
         return 0;
     }
-    int rc =
-        error_errno(err, "listen on %s (UDP)", ADDRESS_TEXT(host[0] == '\0' ? "*" : host, port));
+    const char *protocol = type == SOCK_STREAM ? "TCP" : "UDP";
+    int rc = error_errno(err, "listen on %s (%s)", ADDRESS_TEXT(host[0] == '\0' ? "*" : host, port),
+                         protocol);
     if (fd >= 0) {
         close(fd);
     }
     return rc;
+}
+
+int process_udp_socket(const char *host, uint16_t port, int *ret_fd, struct error *err)
+{
+    return open_socket(SOCK_DGRAM, host, port, ret_fd, err);
+}
+
+int process_tcp_listener(const char *host, uint16_t port, int *ret_fd, struct error *err)
+{
+    return open_socket(SOCK_STREAM, host, port, ret_fd, err);
 }
 
 /* `environment` NULL: that of this process, and its standard output too. */
@@ -177,14 +200,18 @@ static void select_variables(const char *const *names, char *ret_environment[VAR
     }
 }
 
-int process_spawn(struct env *env, const char *verb, const char *const *variables, int shared_fd,
-                  const struct process_events *events, struct process **ret_process)
+int process_spawn(struct env *env, const char *verb, const char *const *variables,
+                  struct process_shared shared, const struct process_events *events,
+                  struct process **ret_process)
 {
     const char *args[] = {"weir", verb, NULL};
     char *environment[VARIABLES_MAX + 1] = {NULL};
     select_variables(variables, environment);
-    const struct process_program program = {
-        .file = "/proc/self/exe", .argv = args, .fds = &shared_fd, .n_fds = shared_fd > 0};
+    const int fds[] = {shared.fd, shared.listener_fd};
+    struct process_program program = {.file = "/proc/self/exe", .argv = args, .fds = fds};
+    if (shared.fd > 0) {
+        program.n_fds = shared.listener_fd > 0 ? 2 : 1;
+    }
     return spawn(env, &program, environment, events, ret_process, NULL);
 }
 

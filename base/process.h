@@ -10,8 +10,9 @@
 
 #include "base/env.h"
 
-#define PROCESS_FD        3
-#define PROCESS_SOCKET_FD 4
+#define PROCESS_FD          3
+#define PROCESS_SOCKET_FD   4
+#define PROCESS_LISTENER_FD 5
 
 struct process;
 
@@ -25,11 +26,17 @@ struct process_events {
     void (*exited)(void *data, int status, int signal);
 };
 
-/* For nodes/runtime/children. Runs /proc/self/exe with `verb` as its only argument. It inherits a
- * `shared_fd` above 0 as PROCESS_SOCKET_FD. Its environment has only those of this process's
- * variables that `variables` names, which ends with NULL or is NULL. Returns the errors of fork and exec. */
-int process_spawn(struct env *env, const char *verb, const char *const *variables, int shared_fd,
-                  const struct process_events *events, struct process **ret_process);
+/* Descriptors that a child inherits. Each counts only above 0. */
+struct process_shared {
+    int fd;          /* as PROCESS_SOCKET_FD */
+    int listener_fd; /* as PROCESS_LISTENER_FD; needs `fd` */
+};
+/* For nodes/runtime/children. Runs /proc/self/exe with `verb` as its only argument. Its environment
+ * has only those of this process's variables that `variables` names, which ends with NULL or is
+ * NULL. Returns the errors of fork and exec. */
+int process_spawn(struct env *env, const char *verb, const char *const *variables,
+                  struct process_shared shared, const struct process_events *events,
+                  struct process **ret_process);
 /* Another program, or this one with any arguments. It gets this process's environment and standard
  * output, and `fds` as its descriptors from PROCESS_SOCKET_FD on. */
 struct process_program {
@@ -45,6 +52,8 @@ int process_spawn_program(struct env *env, const struct process_program *program
 void process_signal(struct process *p, int signum);
 /* A bound UDP socket for that; the caller closes it. `host` as for env_listen. */
 int process_udp_socket(const char *host, uint16_t port, int *ret_fd, struct error *err);
+/* The same for a TCP socket that listens, and does not block. */
+int process_tcp_listener(const char *host, uint16_t port, int *ret_fd, struct error *err);
 /* Copies. WEIR_ENOMEM. Has no effect after the worker's exit. */
 int process_write(struct process *p, const uint8_t *data, size_t n);
 size_t process_queued_bytes(const struct process *p);

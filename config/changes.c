@@ -61,7 +61,7 @@ bool config_option_differs(const struct option_spec *spec, const struct config *
     case OPTION_YES:
     case OPTION_LEVEL:
     case OPTION_SIGNUP:
-    case OPTION_DIVIDE:
+    case OPTION_AUTO:
     case OPTION_HOME:
     case OPTION_ENCODE:
     case OPTION_BUDGET:

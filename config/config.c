@@ -21,6 +21,7 @@
 #include "config/relay.h"
 #include "config/shard.h"
 #include "config/speech.h"
+#include "config/stage.h"
 #include "config/table.h"
 #include "config/text.h"
 
@@ -467,7 +468,8 @@ static int check_outside_services(const struct parse *p, struct error *err)
 {
     struct error why;
     const char *wrong = mistake_in_s3(p->config);
-    if (wrong == NULL && config_speech_check(p->config, &why) != 0) {
+    if (wrong == NULL &&
+        (config_speech_check(p->config, &why) != 0 || config_stage_check(p->config, &why) != 0)) {
         wrong = why.text;
     }
     return wrong == NULL ? 0 : error_set(err, WEIR_ECONFIG, "%s: %s", p->file, wrong);

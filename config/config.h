@@ -119,6 +119,9 @@ enum config_signup {
     CONFIG_SIGNUP_PROVIDER
 };
 
+/* The value of an option that takes auto, yes or no. */
+enum config_auto { CONFIG_NO, CONFIG_YES, CONFIG_AUTO };
+
 enum config_role {
     CONFIG_ROLE_LOG = 1,
     CONFIG_ROLE_INGEST = 2,
@@ -166,6 +169,7 @@ struct config {
     /* site.rtmp, .rtmps, .srt. Port 0: not set. Host "": that of the site. */
     struct config_address site_rtmp, site_rtmps, site_srt;
     struct config_address whip_public; /* the same, but it must lead to this node */
+    uint32_t whip_tcp;                 /* enum config_auto */
     char http_metrics_from[1024];
     char http_proxies[CONFIG_PROXIES_MAX]; /* http.trusted_proxies: net/http/networks.h */
     uint32_t http_proxy_only;              /* 1 or 0 */
@@ -278,6 +282,10 @@ struct config {
     char speech_ca[CONFIG_PATH_MAX];
     uint32_t speech_requests_max, speech_timeout_ms;
     uint32_t speech_send_protected; /* 1 or 0 */
+    /* stages: config/stage.h */
+    uint32_t stage_per_account, stage_per_node;
+    char stage_turn[CONFIG_PATH_MAX], stage_turn_user[128], stage_turn_password[256];
+    char stage_turn_secret[256];
     /* relays: config/relay.h */
     char relay_cluster[1024], relay_token[256], relay_ca[CONFIG_PATH_MAX];
     uint32_t relay_processes, relay_cache_mib, relay_children, relay_viewers_each, relay_steering;

@@ -2,10 +2,13 @@
 #ifndef CONFIG_HOMES_H
 #define CONFIG_HOMES_H
 
+#include "config/config.h"
+
 enum config_divide {
-    CONFIG_DIVIDE_NO,
-    CONFIG_DIVIDE_YES,
-    CONFIG_DIVIDE_AUTO, /* yes, unless the cluster was founded by a version without homes */
+    CONFIG_DIVIDE_NO = CONFIG_NO,
+    CONFIG_DIVIDE_YES = CONFIG_YES,
+    CONFIG_DIVIDE_AUTO =
+        CONFIG_AUTO, /* yes, unless the cluster was founded by a version without homes */
 };
 
 enum config_home {

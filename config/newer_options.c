@@ -44,6 +44,13 @@ static const struct newer_option options[] = {
     {"speech.send_protected", RELEASE_0_6},
     {"speech.timeout_ms", RELEASE_0_6},
     {"speech.url", RELEASE_0_6},
+    {"stage.per_account", RELEASE_0_6},
+    {"stage.per_node", RELEASE_0_6},
+    {"stage.turn", RELEASE_0_6},
+    {"stage.turn_password", RELEASE_0_6},
+    {"stage.turn_secret", RELEASE_0_6},
+    {"stage.turn_user", RELEASE_0_6},
+    {"whip.tcp", RELEASE_0_6},
 };
 
 /* With its line end. */

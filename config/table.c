@@ -5,6 +5,7 @@
 #include "config/budget.h"
 #include "config/relay.h"
 #include "config/shard.h"
+#include "config/stage.h"
 
 #define AT(field) offsetof(struct config, field)
 
@@ -44,7 +45,7 @@ const struct option_spec option_table[] = {
     {"cluster.finalize_after_ms", OPTION_U32, AT(finalize_after_ms), 0, UINT32_MAX, "86400000",
      "Finalize an upgrade this long after the last node's upgrade, ms. 0: wait for `weir "
      "cluster finalize`. The longest wait of all nodes with the log applies."},
-    {"homes.divide", OPTION_DIVIDE, AT(homes_divide), 0, 0, "auto",
+    {"homes.divide", OPTION_AUTO, AT(homes_divide), 0, 0, "auto",
      "Give each channel three homes, once the cluster has a front node or a fourth node. auto: "
      "unless it was created before 0.3."},
     {"homes.lost_ms", OPTION_U32, AT(homes_lost_ms), 1000, 86400000, "600000",
@@ -385,6 +386,22 @@ const struct option_spec option_table[] = {
     {"whip.public", OPTION_ADDRESS, AT(whip_public), 0, 0, "",
      "UDP address at which WHIP encoders reach this node, if it differs from cluster.node. :PORT "
      "uses the site's host."},
+    {"whip.tcp", OPTION_AUTO, AT(whip_tcp), 0, 0, "auto",
+     "Also take WHIP and stages over TCP, on the number of the WHIP port. auto: unless that TCP "
+     "port is in use."},
+    {"stage.per_account", OPTION_U32, AT(stage_per_account), 0, 1000, "2",
+     "Stages that the channels of one account may have open at a time. 0: no stages."},
+    {"stage.per_node", OPTION_U32, AT(stage_per_node), 0, CONFIG_STAGES_MAX, "32",
+     "Stages whose packets this node forwards at a time. 0: it forwards none."},
+    {"stage.turn", OPTION_TEXT, AT(stage_turn), 0, CONFIG_PATH_MAX - 1, "",
+     "TURN servers for speakers who can't reach the WHIP port, between blanks, such as "
+     "turns:turn.example.org:443. Empty: none."},
+    {"stage.turn_secret", OPTION_SECRET, AT(stage_turn_secret), 0, 255, "",
+     "Their shared secret (coturn's static-auth-secret). Speakers get passwords that expire."},
+    {"stage.turn_user", OPTION_TEXT, AT(stage_turn_user), 0, 127, "",
+     "A fixed user name, instead of stage.turn_secret."},
+    {"stage.turn_password", OPTION_SECRET, AT(stage_turn_password), 0, 255, "",
+     "Its password. The browsers of all admitted speakers receive it."},
     {"srt.passphrase", OPTION_TEXT, AT(srt_passphrase), 10, 79, "",
      "Encoders must encrypt SRT with it. Owners of channels can read it. Not set: no encryption."},
     {"srt.latency_ms", OPTION_U32, AT(srt_latency_ms), 20, 2000, "200",

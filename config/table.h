@@ -16,8 +16,8 @@ enum option_type {
     OPTION_YES,       /* yes or no: 1 or 0 */
     OPTION_LEVEL,     /* error, warn, info, debug */
     OPTION_SIGNUP,    /* closed, invitation, provider, open */
-    OPTION_DIVIDE,    /* config/homes.h */
-    OPTION_HOME,      /* the same */
+    OPTION_AUTO,      /* auto, yes or no: enum config_auto */
+    OPTION_HOME,      /* config/homes.h */
     OPTION_LADDER,    /* config/ladder.h */
     OPTION_ENCODE,    /* always, on_demand */
     OPTION_BUDGET,    /* no, auto or a number: config/budget.h */

@@ -508,8 +508,8 @@ int option_set(const struct option_spec *spec, char *value, struct config *confi
         return set_gpu(spec, value, at, err);
     case OPTION_SIGNUP:
         return set_signup(value, at, err);
-    case OPTION_DIVIDE:
-        return set_yes_or("auto", CONFIG_DIVIDE_AUTO, value, at, err);
+    case OPTION_AUTO:
+        return set_yes_or("auto", CONFIG_AUTO, value, at, err);
     case OPTION_HOME:
         return set_yes_or("ignore_load", CONFIG_HOME_IGNORE_LOAD, value, at, err);
     case OPTION_PROCESSES:
@@ -558,7 +558,7 @@ struct option_text option_expects(const struct option_spec *spec)
         return (struct option_text){"auto, a number from 0, or a path like /dev/dri/renderD129"};
     case OPTION_SIGNUP:
         return (struct option_text){"closed, invitation, provider or open"};
-    case OPTION_DIVIDE:
+    case OPTION_AUTO:
         return (struct option_text){"auto, yes or no"};
     case OPTION_HOME:
         return (struct option_text){"yes, no or ignore_load"};

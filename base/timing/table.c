@@ -99,6 +99,8 @@ const struct timing_row timing_table[TIMINGS] = {
         "The node replies only when it has admitted or refused the encoder."),
     ROW(CALL_WHIP_SESSION, DEADLINE, 4000, 1000, 30000,
         "No other node has the session, so the call outlasts the probe of a slow node."),
+    ROW(CALL_STAGE_PAIRS, FAILOVER, 1000, 750, 2000,
+        "Speakers hear nothing until the room has given up a dead forwarder."),
     ROW(CALL_WORKER_LOAD, FAILOVER, 300, 150, 1000,
         "A stream has no worker until all candidates have replied or timed out."),
     ROW(CALL_WORKER_DEMAND, DEADLINE, 1000, 500, 4000,

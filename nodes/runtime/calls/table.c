@@ -13,6 +13,7 @@
 #include "proto/calls/media.pb-c.h"
 #include "proto/calls/settings.pb-c.h"
 #include "proto/calls/speech.pb-c.h"
+#include "proto/calls/stage.pb-c.h"
 #include "proto/calls/stage_room.pb-c.h"
 #include "proto/calls/tasks.pb-c.h"
 #include "proto/calls/verdict.pb-c.h"
@@ -53,6 +54,7 @@ const struct call_type call_types[] = {
     {CALL(path_check), CALL_NODE, CALL_READ, .timeout = TIMING_CALL_PATH_CHECK},
     {CALL(whip_offer), CALL_NODE, CALL_ONCE, .timeout = TIMING_CALL_WHIP_OFFER},
     {CALL(whip_session), CALL_NODE, CALL_IDEMPOTENT, .timeout = TIMING_CALL_WHIP_SESSION},
+    {CALL(stage_pairs), CALL_NODE, CALL_IDEMPOTENT, .timeout = TIMING_CALL_STAGE_PAIRS},
     {CALL(journal_notice), CALL_NODE, CALL_IDEMPOTENT, .timeout = TIMING_CALL_JOURNAL_NOTICE},
     {CALL(worker_load), CALL_NODE, CALL_READ, .timeout = TIMING_CALL_WORKER_LOAD},
     {CALL(divide_broadcast), CALL_NODE, CALL_IDEMPOTENT, .timeout = TIMING_CALL_DIVIDE_BROADCAST},

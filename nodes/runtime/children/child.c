@@ -296,7 +296,8 @@ static int spawn(struct child *c)
     c->deadline_s = row->deadline_s;
     bytes_init(&c->output, o->output_max > 0 ? o->output_max : FRAMES_MAX);
     metric_add(starts[o->kind], 1);
-    int rc = process_spawn(c->timer.env, verb, o->variables, o->shared_fd, &events, &c->process);
+    const struct process_shared shared = {o->shared_fd, o->listener_fd};
+    int rc = process_spawn(c->timer.env, verb, o->variables, shared, &events, &c->process);
     if (rc != 0) {
         end(c, rc);
         return rc;

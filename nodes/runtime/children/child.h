@@ -21,6 +21,7 @@ struct child_options {
     enum child_kind kind;
     const char *argument;         /* may be NULL */
     int shared_fd;                /* above 0: the process inherits it as PROCESS_SOCKET_FD */
+    int listener_fd;              /* the same, as PROCESS_LISTENER_FD; needs `shared_fd` */
     const char *const *variables; /* as for process_spawn */
     bool restarts;
     size_t queued_max; /* a child with more queued input fails; 0: the owner limits it */

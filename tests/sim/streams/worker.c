@@ -139,11 +139,12 @@ WRAP(struct pool *, pool_new, (void))
 }
 
 WRAP(int, process_spawn,
-     (struct env * env, const char *verb, const char *const *variables, int socket_fd,
-      const struct process_events *events, struct process **ret_process))
+     (struct env * env, const char *verb, const char *const *variables,
+      struct process_shared shared, const struct process_events *events,
+      struct process **ret_process))
 {
     (void)variables;
-    (void)socket_fd;
+    (void)shared;
     int fd = memfd_create("worker", MFD_CLOEXEC);
     require(fd >= 0 && strcmp(verb, "worker") == 0, "starting a child process");
     struct worker *w = sim_alloc(sizeof(*w));

@@ -69,7 +69,8 @@ static void open_seen(struct seen *s)
     assert_int_equal(uv_loop_init(&s->loop), 0);
     assert_int_equal(env_uv_new(&s->loop, &s->env, NULL), 0);
     struct process_events events = {s, on_read, on_drained, on_exited};
-    assert_int_equal(process_spawn(s->env, "worker", NULL, -1, &events, &s->process), 0);
+    assert_int_equal(
+        process_spawn(s->env, "worker", NULL, (struct process_shared){0}, &events, &s->process), 0);
 }
 
 static void close_seen(struct seen *s)

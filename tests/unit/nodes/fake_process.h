@@ -20,11 +20,12 @@ static struct fake_process {
     type __wrap_##name parameters
 
 FAKE(int, process_spawn,
-     (struct env * env, const char *verb, const char *const *variables, int fd,
-      const struct process_events *events, struct process **ret_process))
+     (struct env * env, const char *verb, const char *const *variables,
+      struct process_shared shared, const struct process_events *events,
+      struct process **ret_process))
 {
     (void)variables;
-    (void)env, (void)verb, (void)fd;
+    (void)env, (void)verb, (void)shared;
     process.n_started++;
     process.events = *events;
     process.unread = process.cpu_us = 0;

@@ -88,6 +88,12 @@ WRAP(int, process_udp_socket, (const char *host, uint16_t port, int *ret_fd, str
     return *ret_fd < 0 ? error_set(err, -errno, "socket") : 0;
 }
 
+WRAP(int, process_tcp_listener, (const char *host, uint16_t port, int *ret_fd, struct error *err))
+{
+    (void)host, (void)port, (void)ret_fd;
+    return error_set(err, -EADDRINUSE, "the world has no TCP port for WHIP");
+}
+
 WRAP(void, process_free, (struct process * child))
 {
     children_have_work = true;

@@ -171,13 +171,14 @@ static void on_tag(void *data, enum rtmp_media type, uint32_t at_ms, const uint8
 }
 
 __typeof__(process_spawn) __wrap_process_spawn;
-int __wrap_process_spawn(struct env *env, const char *verb, const char *const *variables, int fd,
-                         const struct process_events *events, struct process **ret_process)
+int __wrap_process_spawn(struct env *env, const char *verb, const char *const *variables,
+                         struct process_shared shared, const struct process_events *events,
+                         struct process **ret_process)
 {
     (void)variables;
     (void)env;
     (void)verb;
-    (void)fd;
+    (void)shared;
     child.events = *events;
     frame_parser_init(&child.parser, BYTES_MAX);
     splice_init(&child.splice, on_tag, NULL);
