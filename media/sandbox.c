@@ -46,6 +46,15 @@ static int limit(int resource, rlim_t value, struct error *err)
     return setrlimit((__rlimit_resource_t)resource, &l) < 0 ? error_errno(err, "setrlimit") : 0;
 }
 
+unsigned sandbox_connections_max(unsigned wanted)
+{
+    struct rlimit l;
+    if (getrlimit(RLIMIT_NOFILE, &l) != 0 || l.rlim_max <= OPEN_FILES_MAX) {
+        return 0;
+    }
+    return l.rlim_max - OPEN_FILES_MAX < wanted ? (unsigned)(l.rlim_max - OPEN_FILES_MAX) : wanted;
+}
+
 static int set_limits(const struct sandbox_options *o, struct error *err)
 {
     int rc = limit(RLIMIT_CORE, 0, err);
@@ -53,7 +62,7 @@ static int set_limits(const struct sandbox_options *o, struct error *err)
         rc = limit(RLIMIT_FSIZE, 0, err);
     }
     if (rc == 0 && !o->driver) {
-        rc = limit(RLIMIT_NOFILE, OPEN_FILES_MAX, err);
+        rc = limit(RLIMIT_NOFILE, OPEN_FILES_MAX + o->connections, err);
     }
     if (rc == 0 && !o->driver && !UNDER_ASAN) { /* its shadow is 20 TiB of address space */
         rc = limit(RLIMIT_AS, o->memory_bytes, err);

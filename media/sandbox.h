@@ -27,8 +27,12 @@ struct sandbox_options {
      * it can open the broker's devices. ioctl and stat work, and other calls fail instead of ending
      * the process. Address space is not limited: drivers reserve a lot. */
     bool driver;
+    unsigned connections; /* that it may accept, beside the few descriptors of every process */
 };
 int sandbox_enter_with(const struct sandbox_options *options, struct error *err);
+
+/* How many of the `wanted` connections the hard limit of descriptors allows. Before the sandbox. */
+unsigned sandbox_connections_max(unsigned wanted);
 
 /* Reads or writes exactly n bytes, and blocks. */
 bool sandbox_move(int fd, uint8_t *data, size_t n, bool out);

@@ -15,5 +15,8 @@
 bool digest_md5(const void *data, size_t len, uint8_t ret_hash[DIGEST_MD5_SIZE]);
 bool digest_sha1(const void *data, size_t len, uint8_t ret_hash[DIGEST_SHA1_SIZE]);
 bool digest_sha256(const void *data, size_t len, uint8_t ret_hash[DIGEST_SHA256_SIZE]);
+/* The signature of STUN and TURN. */
+bool digest_hmac_sha1(const char *key, const void *data, size_t len,
+                      uint8_t ret_mac[DIGEST_SHA1_SIZE]);
 
 #endif

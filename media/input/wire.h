@@ -24,8 +24,10 @@
  *  14 SAMPLE   process  1: video            an RTP track's clock (media/intake/sync.h): timestamp
  *                       +2: has a report    and time of an arrival, and of a sender report; each
  *                                           has 4 bytes, little endian, in ms
+ *  15 PAIRS    node     0                   all pairs of a stage (stage/wire.h), which is the caller
+ *  16 COUNTS   process  0                   figures for metrics (stage/wire.h)
  *
- * Only SRT uses 2 to 4, and only WHIP 10 and 11. WHIP confirms the node's CLOSE with its own.
+ * Only SRT uses 2 to 4, and only WHIP 10, 11, 15 and 16. WHIP confirms the node's CLOSE with its own.
  * pull/wire.h has more.
  *
  * Pure. */
@@ -56,6 +58,8 @@ enum input_wire_type {
     INPUT_WIRE_PACE,
     INPUT_WIRE_STOP,
     INPUT_WIRE_SAMPLE,
+    INPUT_WIRE_PAIRS,
+    INPUT_WIRE_COUNTS,
 };
 
 struct input_message {

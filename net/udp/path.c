@@ -3,6 +3,8 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/map.h"
+
 void datagram_path_enable(int fd)
 {
     const int on = 1;
@@ -47,7 +49,7 @@ void datagram_path_set_source(const struct datagram_path *path, struct msghdr *h
 
 bool datagram_path_is_same(const struct datagram_path *a, const struct datagram_path *b)
 {
-    if (a->peer.v4.sin_port != b->peer.v4.sin_port ||
+    if (a->connection != b->connection || a->peer.v4.sin_port != b->peer.v4.sin_port ||
         a->peer.v4.sin_family != b->peer.v4.sin_family) {
         return false;
     }
@@ -57,4 +59,18 @@ bool datagram_path_is_same(const struct datagram_path *a, const struct datagram_
     }
     return IN6_ARE_ADDR_EQUAL(&a->peer.v6.sin6_addr, &b->peer.v6.sin6_addr) &&
            IN6_ARE_ADDR_EQUAL(&a->local.v6.ipi6_addr, &b->local.v6.ipi6_addr);
+}
+
+uint32_t datagram_path_hash(const struct datagram_path *path)
+{
+    struct {
+        struct in6_addr address;
+        uint64_t port;
+    } key = {.port = path->peer.v4.sin_port};
+    if (path->peer.v4.sin_family == AF_INET) {
+        memcpy(&key.address, &path->peer.v4.sin_addr, sizeof(path->peer.v4.sin_addr));
+    } else {
+        key.address = path->peer.v6.sin6_addr;
+    }
+    return map_hash(&key, sizeof(key));
 }

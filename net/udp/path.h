@@ -6,6 +6,7 @@
 
 #include <netinet/in.h>
 #include <stdbool.h>
+#include <stdint.h>
 #include <sys/socket.h>
 #include <time.h>
 
@@ -18,6 +19,7 @@ struct datagram_path {
         struct in6_pktinfo v6;
         struct in_pktinfo v4;
     } local;
+    uint32_t connection; /* not 0: the datagrams are framed in this TCP connection */
 };
 
 /* For msg_control. It also has room for an arrival time. */
@@ -34,5 +36,7 @@ struct datagram_path datagram_path_of(struct msghdr *header);
 void datagram_path_set_source(const struct datagram_path *path, struct msghdr *header,
                               struct datagram_control *control);
 bool datagram_path_is_same(const struct datagram_path *a, const struct datagram_path *b);
+/* For a map (base/map.h). It is equal for paths that are the same. */
+uint32_t datagram_path_hash(const struct datagram_path *path);
 
 #endif

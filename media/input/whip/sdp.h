@@ -37,6 +37,7 @@ struct sdp_local {
         uint16_t port;
     } candidates[SDP_CANDIDATES_MAX]; /* the best first */
     unsigned n_candidates;
+    bool has_tcp; /* each candidate has a passive one with its port (RFC 6544) */
 };
 
 /* WEIR_EPROTO: malformed. WEIR_EVERSION: not supported. The texts are for the streamer. */
