@@ -122,7 +122,7 @@ static bool is_member(const struct admission *a, uint64_t key)
 
 static void complain(struct admission *a, const char *what, const char *peer)
 {
-    if (log_throttle_pass(&a->complaints, env_now_ns(a->env), COMPLAIN_NS)) {
+    if (a->env != NULL && log_throttle_pass(&a->complaints, env_now_ns(a->env), COMPLAIN_NS)) {
         log_warn("too_many_connections", "port=%s peer=%s connections=%u action=%s",
                  a->options.port, peer, a->n, what);
     }
@@ -324,7 +324,9 @@ void admission_add_metrics(const char *port)
 
 void admission_init(struct admission *a, struct env *env, const struct admission_options *options)
 {
-    *a = (struct admission){.env = env, .options = *options, .seed = env_random_u64(env)};
+    *a = (struct admission){.env = env, .options = *options};
+    /* A sandboxed process has no env. It logs nothing, and its node reports the counters. */
+    a->seed = env != NULL ? env_random_u64(env) : map_hash_text(options->port);
     for (unsigned i = 0; i < ADMISSION_LEVELS; i++) {
         list_init(&a->levels[i]);
     }

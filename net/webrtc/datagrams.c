@@ -4,10 +4,19 @@
 #include <sys/socket.h>
 #include <time.h>
 
-#define BATCH        32
 #define BUFFER_BYTES (4 << 20)
 #define QUEUED_BYTES 2304    /* that the kernel counts for a full datagram */
 #define AGE_US_MAX   2000000 /* more: the wall clock has jumped */
+
+bool datagram_is_dtls(const struct datagram *d)
+{
+    return d->data[0] >= 20 && d->data[0] <= 63;
+}
+
+bool datagram_is_srtp(const struct datagram *d)
+{
+    return d->data[0] >= 128 && d->data[0] <= 191;
+}
 
 static bool set_option(int fd, int level, int name, int value)
 {
@@ -55,14 +64,14 @@ static void read_control(struct msghdr *header, int64_t wall_us, struct datagram
     }
 }
 
-static unsigned read_batch(int fd, void (*cb)(void *data, const struct datagram *d), void *data)
+static unsigned read_batch(int fd, datagram_cb cb, void *data)
 {
-    static _Alignas(uint64_t) uint8_t buffers[BATCH][DATAGRAM_MAX];
-    struct mmsghdr messages[BATCH];
-    struct iovec vectors[BATCH];
-    struct datagram_control controls[BATCH];
-    struct datagram all[BATCH];
-    for (unsigned i = 0; i < BATCH; i++) {
+    static _Alignas(uint64_t) uint8_t buffers[DATAGRAM_BATCH][DATAGRAM_MAX];
+    struct mmsghdr messages[DATAGRAM_BATCH];
+    struct iovec vectors[DATAGRAM_BATCH];
+    struct datagram_control controls[DATAGRAM_BATCH];
+    struct datagram all[DATAGRAM_BATCH];
+    for (unsigned i = 0; i < DATAGRAM_BATCH; i++) {
         all[i] = (struct datagram){.data = buffers[i]};
         vectors[i] = (struct iovec){buffers[i], DATAGRAM_MAX};
         messages[i].msg_hdr = (struct msghdr){.msg_name = &all[i].path.peer,
@@ -72,7 +81,7 @@ static unsigned read_batch(int fd, void (*cb)(void *data, const struct datagram 
                                               .msg_control = &controls[i],
                                               .msg_controllen = sizeof(controls[i])};
     }
-    int n = recvmmsg(fd, messages, BATCH, MSG_DONTWAIT, NULL);
+    int n = recvmmsg(fd, messages, DATAGRAM_BATCH, MSG_DONTWAIT, NULL);
     int64_t now_us = datagrams_now_us();
     int64_t wall_us = clock_us(CLOCK_REALTIME);
     for (int i = 0; i < n; i++) {
@@ -86,23 +95,48 @@ static unsigned read_batch(int fd, void (*cb)(void *data, const struct datagram 
     return n > 0 ? (unsigned)n : 0;
 }
 
-unsigned datagrams_read(int fd, unsigned max, void (*cb)(void *data, const struct datagram *d),
-                        void *data)
+unsigned datagrams_read(int fd, unsigned max, datagram_cb cb, void *data)
 {
     unsigned total = 0;
-    for (unsigned n = BATCH; n == BATCH && total < max; total += n) {
+    for (unsigned n = DATAGRAM_BATCH; n == DATAGRAM_BATCH && total < max; total += n) {
         n = read_batch(fd, cb, data);
     }
     return total;
 }
 
-void datagram_send(int fd, const struct datagram_path *path, const void *data, size_t len)
+void datagram_batch_add(struct datagram_batch *batch, const struct datagram_path *path,
+                        const void *data, size_t len)
 {
-    struct datagram_path to = *path;
-    struct datagram_control control;
-    struct iovec vector = {(void *)(uintptr_t)data, len};
-    struct msghdr header = {
-        .msg_name = &to.peer, .msg_namelen = sizeof(to.peer), .msg_iov = &vector, .msg_iovlen = 1};
-    datagram_path_set_source(path, &header, &control);
-    (void)sendmsg(fd, &header, MSG_DONTWAIT);
+    if (len > DATAGRAM_MAX) {
+        return;
+    }
+    struct outgoing_datagram *d = &batch->at[batch->n++];
+    d->path = *path;
+    d->len = len;
+    memcpy(d->data, data, len);
+    if (batch->n == DATAGRAM_BATCH) {
+        datagram_batch_send(batch);
+    }
+}
+
+void datagram_batch_send(struct datagram_batch *batch)
+{
+    struct mmsghdr messages[DATAGRAM_BATCH];
+    struct iovec vectors[DATAGRAM_BATCH];
+    struct datagram_control controls[DATAGRAM_BATCH];
+    for (unsigned i = 0; i < batch->n; i++) {
+        struct outgoing_datagram *d = &batch->at[i];
+        vectors[i] = (struct iovec){d->data, d->len};
+        messages[i].msg_hdr = (struct msghdr){.msg_name = &d->path.peer,
+                                              .msg_namelen = sizeof(d->path.peer),
+                                              .msg_iov = &vectors[i],
+                                              .msg_iovlen = 1};
+        datagram_path_set_source(&d->path, &messages[i].msg_hdr, &controls[i]);
+    }
+    /* The call stops at a datagram that fails, such as one without a route. */
+    for (unsigned i = 0; i < batch->n;) {
+        int n = sendmmsg(batch->fd, messages + i, batch->n - i, MSG_DONTWAIT);
+        i += n > 0 ? (unsigned)n : 1;
+    }
+    batch->n = 0;
 }

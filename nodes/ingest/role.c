@@ -23,6 +23,7 @@
 #include "nodes/ingest/srt_publisher.h"
 #include "nodes/ingest/standby.h"
 #include "nodes/ingest/tracking/answers.h"
+#include "nodes/ingest/udp/stage_forwarding.h"
 #include "nodes/ingest/udp/whip_publisher.h"
 #include "nodes/ingest/udp/whip_report.h"
 #include "nodes/runtime/calls/calls.h"
@@ -72,6 +73,7 @@ struct ingest {
     struct view_listener views, accounts, settings;
     struct udp_input *srt, *whip; /* NULL: no such address */
     struct whip_reports whip_reports;
+    struct stage_forwarding *stages;
     struct shares slots, targets;
     struct seat *seats[SESSIONS_MAX + 1 + GREETINGS_MIN]; /* with the trial slot */
     unsigned n_seats;
@@ -459,6 +461,9 @@ static int open_ports(struct ingest *in, struct error *err)
     if (rc == 0 && in->whip != NULL) {
         rc = whip_reports_start(&in->whip_reports, node, err);
     }
+    if (rc == 0 && in->whip != NULL) {
+        rc = stage_forwarding_new(in->whip, &in->stages, err);
+    }
     if (rc < 0) {
         udp_input_free(in->srt);
         close_listeners(in);
@@ -541,7 +546,7 @@ static bool ingest_hand_over(void *state, uint64_t elapsed_ms)
         session_hand_over(in->seats[i]->session, elapsed_ms);
     }
     is_done &= udp_input_stop(in->srt);
-    is_done &= udp_input_stop(in->whip);
+    is_done &= stage_forwarding_is_idle(in->stages) && udp_input_stop(in->whip);
     return is_done && in->n_seats == 0;
 }
 
@@ -601,6 +606,7 @@ static void ingest_stop(void *state, void (*cb)(void *data), void *data)
     path_checks_stop(&in->path_checks);
     hold_watch_close(&in->holds);
     udp_input_free(in->srt);
+    stage_forwarding_free(in->stages);
     udp_input_free(in->whip);
     whip_reports_stop(&in->whip_reports);
     dial_threads_wait();

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "base/address.h"
-#include "base/process.h"
 #include "media/input/whip/rtp.h"
 #include "media/input/wire.h"
 
@@ -14,11 +13,8 @@
  * and the node's own limit of 15 s has a less helpful message. */
 #define TIMEOUT_US 12000000
 /* DTLS never repeats its close_notify, and OBS does not reconnect without it. */
-#define CLOSE_COPIES 3
-
-/* By the first byte (RFC 7983, 7). */
-#define IS_DTLS(byte) ((byte) >= 20 && (byte) <= 63)
-#define IS_SRTP(byte) ((byte) >= 128 && (byte) <= 191)
+#define CLOSE_COPIES   3
+#define TCP_SILENCE_US 30000000 /* Chromium checks a spare path every 25 s */
 
 #define HANDSHAKE_FAILED                                                                           \
     "The encrypted connection for WHIP could not be set up. Update the encoder, or use RTMP."
@@ -29,7 +25,7 @@ static void send_datagram(void *data, const void *datagram, size_t len)
     assert(p->n_paths > 0);
     const unsigned copies = p->state == WHIP_ENDED ? CLOSE_COPIES : 1;
     for (unsigned i = 0; i < copies; i++) {
-        datagram_send(PROCESS_SOCKET_FD, &p->paths[0], datagram, len);
+        ice_port_send(p->port, &p->paths[0], datagram, len);
     }
 }
 
@@ -70,7 +66,8 @@ static void on_sample(void *data, const struct sync_sample *sample)
 }
 
 struct whip_peer *whip_peer_new(uint32_t caller, const struct sdp_offer *offer,
-                                const struct sdp_local *local, const struct dtls_identity *identity)
+                                const struct sdp_local *local, const struct dtls_identity *identity,
+                                struct ice_port *port)
 {
     struct whip_peer *p = malloc(sizeof(*p));
     if (p == NULL) {
@@ -79,7 +76,8 @@ struct whip_peer *whip_peer_new(uint32_t caller, const struct sdp_offer *offer,
     struct dtls_options dtls = {.is_client = offer->is_passive, .send = send_datagram, .data = p};
     const struct whip_stream_events events = {p, on_tag, on_feedback, on_sample};
     memcpy(dtls.fingerprint, offer->fingerprint, sizeof(dtls.fingerprint));
-    *p = (struct whip_peer){.caller = caller, .deadline_us = INT64_MAX, .local = *local};
+    *p = (struct whip_peer){
+        .caller = caller, .deadline_us = INT64_MAX, .local = *local, .port = port};
     bytes_init(&p->messages, INPUT_WIRE_MAX);
     p->dtls = dtls_new(identity, &dtls);
     p->stream = whip_stream_new(offer, &events);
@@ -93,6 +91,9 @@ struct whip_peer *whip_peer_new(uint32_t caller, const struct sdp_offer *offer,
 void whip_peer_free(struct whip_peer *p)
 {
     dtls_free(p->dtls);
+    for (unsigned i = 0; i < p->n_paths; i++) {
+        ice_port_keep(p->port, &p->paths[i], 0);
+    }
     protection_free(p->protection);
     whip_stream_free(p->stream);
     bytes_close(&p->messages);
@@ -134,7 +135,7 @@ static void use_path(struct whip_peer *p, unsigned i)
     p->paths[0] = path;
 }
 
-bool whip_peer_take_stun(struct whip_peer *p, const struct stun_request *request,
+bool whip_peer_take_stun(struct whip_peer *p, const struct stun_message *request,
                          const struct datagram *d)
 {
     uint8_t response[STUN_RESPONSE_MAX];
@@ -143,14 +144,15 @@ bool whip_peer_take_stun(struct whip_peer *p, const struct stun_request *request
         return false;
     }
     size_t len = stun_respond(request, &d->path, p->local.password, response);
-    datagram_send(PROCESS_SOCKET_FD, &d->path, response, len);
+    ice_port_send(p->port, &d->path, response, len);
     unsigned i = find_path(p, &d->path);
     if (i == WHIP_PATHS_MAX) {
-        i--;
+        ice_port_keep(p->port, &p->paths[--i], 0);
     } else if (i == p->n_paths) {
         p->n_paths++;
     }
     p->paths[i] = d->path;
+    ice_port_keep(p->port, &d->path, d->arrival_us + TCP_SILENCE_US);
     if (p->state == WHIP_CONNECTED) { /* a request can be replayed: only media changes the path */
         p->deadline_us = d->arrival_us + TIMEOUT_US;
         return true;
@@ -189,13 +191,14 @@ bool whip_peer_take(struct whip_peer *p, const struct datagram *d)
     if (i == p->n_paths || p->state == WHIP_ENDED) {
         return false;
     }
-    if (IS_DTLS(d->data[0])) {
+    if (datagram_is_dtls(d)) {
         use_path(p, p->state == WHIP_HANDSHAKE ? i : 0);
         advance_dtls(p, d->data, d->len);
-    } else if (IS_SRTP(d->data[0]) && p->state == WHIP_CONNECTED) {
+    } else if (datagram_is_srtp(d) && p->state == WHIP_CONNECTED) {
         size_t len = protection_open(p->protection, rtp_is_rtcp(d->data, d->len), d->data, d->len);
         if (len > 0) {
             use_path(p, i);
+            ice_port_keep(p->port, &d->path, d->arrival_us + TCP_SILENCE_US);
             p->deadline_us = d->arrival_us + TIMEOUT_US;
             whip_stream_put(p->stream, d->data, len, d->arrival_us);
         }

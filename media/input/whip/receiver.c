@@ -9,9 +9,11 @@
 #include <string.h>
 #include <sys/param.h>
 #include <sys/prctl.h>
+#include <sys/random.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "media/input/stage/forwarder.h"
 #include "media/input/whip/peer.h"
 #include "media/input/wire.h"
 #include "media/sandbox.h"
@@ -21,7 +23,11 @@
 #define PEERS_MAX    (2 * INPUT_CALLERS_MAX) /* with ended ones */
 #define ROUND_MAX    1024                    /* datagrams between two looks at everything else */
 #define REST_MS_MAX  20
-#define BATCH_US     100000 /* of patient connections */
+/* For talk, which must not wait, and for TCP, which has no arrival times. */
+#define SHORT_REST_MS 5
+#define IDLE_MS       250 /* between looks at connections without a peer */
+#define COUNTS_US     1000000
+#define BATCH_US      100000 /* of patient connections */
 
 struct receiver {
     struct dtls_identity *identity;
@@ -29,6 +35,10 @@ struct receiver {
     struct whip_probe_key probe_key;
     struct whip_peer *peers[PEERS_MAX]; /* the newest last */
     unsigned n_peers;
+    struct forwarder forwarder;
+    struct ice_port port;
+    struct port_counts reported;
+    int64_t next_report_us;
     struct frame_parser parser;
     struct bytes output;
     size_t written;
@@ -62,7 +72,7 @@ static bool read_local(const char *text, uint16_t first_port, struct sdp_local *
 static int add_peer(struct receiver *r, const struct input_message *m, struct bytes *answer,
                     struct error *err)
 {
-    struct sdp_local local = {0};
+    struct sdp_local local = {.has_tcp = r->port.tcp != NULL};
     struct sdp_offer offer;
     const char *text = m->data;
     size_t at = strnlen(text, m->len) + 1;
@@ -75,7 +85,8 @@ static int add_peer(struct receiver *r, const struct input_message *m, struct by
     }
     sdp_put_answer(answer, &offer, &local, dtls_identity_fingerprint(r->identity));
     bool has_room = bytes_error(answer) == 0 && r->n_peers < PEERS_MAX;
-    struct whip_peer *p = has_room ? whip_peer_new(m->caller, &offer, &local, r->identity) : NULL;
+    struct whip_peer *p =
+        has_room ? whip_peer_new(m->caller, &offer, &local, r->identity, &r->port) : NULL;
     if (p == NULL) {
         return error_set(err, WEIR_ENOMEM, "The server is out of memory.");
     }
@@ -108,6 +119,14 @@ static void on_stop(struct receiver *r, const struct input_message *m)
     input_wire_put(&r->output, m);
 }
 
+static void on_pairs(struct receiver *r, const struct input_message *m)
+{
+    struct stage_pairs pairs;
+    if (stage_pairs_get(m->data, m->len, &pairs)) {
+        forwarder_set(&r->forwarder, m->caller, &pairs, datagrams_now_us());
+    }
+}
+
 static void on_message(struct receiver *r, const struct input_message *m)
 {
     struct whip_peer *p = NULL;
@@ -116,6 +135,8 @@ static void on_message(struct receiver *r, const struct input_message *m)
     }
     if (m->type == INPUT_WIRE_OFFER) {
         on_offer(r, m);
+    } else if (m->type == INPUT_WIRE_PAIRS) {
+        on_pairs(r, m);
     } else if (m->type == INPUT_WIRE_START && m->len == sizeof(r->probe_key)) {
         r->node_id = m->number;
         memcpy(&r->probe_key, m->data, m->len);
@@ -145,9 +166,9 @@ static int read_node(struct receiver *r)
     return rc;
 }
 
-/* --- From encoders --- */
+/* --- From encoders and stages --- */
 
-static void reply_to_probe(const struct receiver *r, const struct datagram *d)
+static void reply_to_probe(struct receiver *r, const struct datagram *d)
 {
     struct whip_probe probe;
     if (r->node_id == 0 || !whip_probe_decode(d->data, d->len, &r->probe_key, &probe) ||
@@ -158,14 +179,17 @@ static void reply_to_probe(const struct receiver *r, const struct datagram *d)
     probe.is_reply = true;
     probe.node_id = r->node_id;
     whip_probe_encode(&probe, &r->probe_key, reply);
-    datagram_send(PROCESS_SOCKET_FD, &d->path, reply, sizeof(reply));
+    ice_port_send(&r->port, &d->path, reply, sizeof(reply));
 }
 
 /* The newest connection comes first: an encoder may connect again from the same port. */
 static void on_datagram(void *data, const struct datagram *d)
 {
-    const struct receiver *r = data;
-    struct stun_request request;
+    struct receiver *r = data;
+    struct stun_message request;
+    if (forwarder_take(&r->forwarder, d)) {
+        return;
+    }
     bool is_stun = stun_parse(d->data, d->len, &request);
     for (unsigned i = r->n_peers; i-- > 0;) {
         struct whip_peer *p = r->peers[i];
@@ -186,14 +210,68 @@ static bool read_datagrams(struct receiver *r)
     } else if (r->rest_ms < REST_MS_MAX) {
         r->rest_ms++;
     }
+    if (r->port.tcp != NULL) {
+        n += connections_read(r->port.tcp, datagrams_now_us(), on_datagram, r);
+    }
     return n > 0;
+}
+
+static void on_send(void *data, const struct datagram_path *to, const void *datagram, size_t len)
+{
+    ice_port_send(data, to, datagram, len);
+}
+
+static void on_keep(void *data, const struct datagram_path *path, int64_t until_us)
+{
+    ice_port_keep(data, path, until_us);
+}
+
+static bool make_id(void *data, uint8_t ret_id[STUN_ID_SIZE])
+{
+    (void)data;
+    return getrandom(ret_id, STUN_ID_SIZE, 0) == STUN_ID_SIZE;
 }
 
 /* --- To the node --- */
 
-static void tick_peers(struct receiver *r)
+static struct connection_counts count_tcp(const struct receiver *r)
 {
-    int64_t now_us = datagrams_now_us();
+    return r->port.tcp != NULL ? connections_count(r->port.tcp) : (struct connection_counts){0};
+}
+
+static struct port_counts count_all(const struct receiver *r)
+{
+    const struct connection_counts tcp = count_tcp(r);
+    struct port_counts counts = r->forwarder.counts;
+    counts.at[COUNT_TCP_DROPPED] = tcp.dropped;
+    counts.at[COUNT_TCP_SHED] = tcp.shed;
+    counts.at[COUNT_TCP_OPEN] = tcp.open;
+    return counts;
+}
+
+static bool has_new_counts(const struct receiver *r)
+{
+    const struct port_counts counts = count_all(r);
+    return memcmp(&counts, &r->reported, sizeof(counts)) != 0;
+}
+
+static void report_counts(struct receiver *r, int64_t now_us)
+{
+    if (now_us < r->next_report_us || r->output.len >= OUTPUT_BYTES || !has_new_counts(r)) {
+        return;
+    }
+    const struct port_counts all = count_all(r);
+    struct port_counts news = all;
+    for (size_t i = 0; i < COUNT_TCP_OPEN; i++) {
+        news.at[i] -= r->reported.at[i];
+    }
+    port_counts_put(&r->output, &news);
+    r->reported = all;
+    r->next_report_us = now_us + COUNTS_US;
+}
+
+static void tick_peers(struct receiver *r, int64_t now_us)
+{
     bool is_batch_due = now_us / BATCH_US != r->batch;
     bool has_room = r->output.len < OUTPUT_BYTES;
     unsigned n_kept = 0;
@@ -235,6 +313,23 @@ static int write_node(struct receiver *r)
 
 /* --- The process --- */
 
+/* A busy process rests without watching the port. Any other wakes with the next packet. */
+static int wait_ms(const struct receiver *r, bool is_busy)
+{
+    const struct connection_counts tcp = count_tcp(r);
+    const bool has_stages = r->forwarder.stages.n > 0;
+    if (is_busy && (has_stages || tcp.kept > 0)) {
+        return MIN(r->rest_ms, SHORT_REST_MS);
+    }
+    if (is_busy || r->n_peers > 0) {
+        return r->rest_ms;
+    }
+    if (has_stages) {
+        return FORWARDER_TICK_US / 1000;
+    }
+    return tcp.open > 0 || has_new_counts(r) ? IDLE_MS : -1;
+}
+
 static int run(struct receiver *r)
 {
     bool is_busy = false;
@@ -242,14 +337,19 @@ static int run(struct receiver *r)
         struct pollfd fds[] = {
             {.fd = PROCESS_FD, .events = r->output.len > 0 ? POLLIN | POLLOUT : POLLIN},
             {.fd = PROCESS_SOCKET_FD, .events = POLLIN},
+            {.fd = r->port.tcp != NULL ? connections_fd(r->port.tcp) : -1, .events = POLLIN},
         };
-        (void)poll(fds, is_busy ? 1 : 2, is_busy || r->n_peers > 0 ? r->rest_ms : -1);
+        (void)poll(fds, is_busy ? 1 : 3, wait_ms(r, is_busy));
         is_busy = read_datagrams(r); /* first, so that a DELETE does not overtake them */
         int rc = (fds[0].revents & ~POLLOUT) != 0 ? read_node(r) : 0;
         if (rc < 0) {
             return rc;
         }
-        tick_peers(r);
+        const int64_t now_us = datagrams_now_us();
+        tick_peers(r, now_us);
+        forwarder_tick(&r->forwarder, now_us);
+        ice_port_flush(&r->port); /* before the node hears of an end, and stops this process */
+        report_counts(r, now_us);
         rc = write_node(r);
         if (rc < 0) {
             return rc;
@@ -257,13 +357,36 @@ static int run(struct receiver *r)
     }
 }
 
+static bool has_listener(void)
+{
+    int listens = 0;
+    socklen_t len = sizeof(listens);
+    return getsockopt(PROCESS_LISTENER_FD, SOL_SOCKET, SO_ACCEPTCONN, &listens, &len) == 0 &&
+           listens != 0;
+}
+
+/* It can accept connections, but make none. */
+static int enter_sandbox(struct receiver *r, unsigned long memory_bytes, struct error *err)
+{
+    static const int allowed[] = {SYS_recvmmsg, SYS_sendmmsg,  SYS_sendmsg,
+                                  SYS_accept4,  SYS_epoll_ctl, SYS_epoll_pwait};
+    struct sandbox_options options = {.keep_fd = PROCESS_SOCKET_FD,
+                                      .memory_bytes = memory_bytes,
+                                      .allowed = allowed,
+                                      .n_allowed = sizeof(allowed) / sizeof(allowed[0])};
+    if (has_listener()) {
+        options.connections = sandbox_connections_max(CONNECTIONS_MAX);
+        r->port.tcp = connections_new(PROCESS_LISTENER_FD, options.connections);
+        if (r->port.tcp == NULL) {
+            return error_errno(err, "watch the TCP port");
+        }
+        options.keep_fd = MAX(PROCESS_LISTENER_FD, connections_fd(r->port.tcp));
+    }
+    return sandbox_enter_with(&options, err);
+}
+
 static int start(struct receiver *r, unsigned long memory_bytes, struct error *err)
 {
-    static const int allowed[] = {SYS_recvmmsg, SYS_sendmsg};
-    const struct sandbox_options options = {.keep_fd = PROCESS_SOCKET_FD,
-                                            .memory_bytes = memory_bytes,
-                                            .allowed = allowed,
-                                            .n_allowed = sizeof(allowed) / sizeof(allowed[0])};
     (void)prctl(PR_SET_PDEATHSIG, SIGKILL); /* a restarted node needs the port */
     (void)signal(SIGINT, SIG_IGN);          /* after Ctrl-C, it must still tell the encoders */
     if (fcntl(PROCESS_FD, F_SETFL, O_NONBLOCK) != 0) {
@@ -271,13 +394,15 @@ static int start(struct receiver *r, unsigned long memory_bytes, struct error *e
     }
     frame_parser_init(&r->parser, INPUT_WIRE_MAX);
     bytes_init(&r->output, memory_bytes);
+    forwarder_init(&r->forwarder, &(struct side_events){&r->port, on_send, on_keep, make_id});
+    r->port.udp.fd = PROCESS_SOCKET_FD;
     r->capacity = MAX(datagrams_prepare(PROCESS_SOCKET_FD), 4);
     r->identity = dtls_identity_new();
     if (r->identity == NULL) {
         return error_set(err, WEIR_ENOMEM, "OpenSSL can't make a certificate for DTLS");
     }
     int rc = protection_load(err);
-    return rc < 0 ? rc : sandbox_enter_with(&options, err);
+    return rc < 0 ? rc : enter_sandbox(r, memory_bytes, err);
 }
 
 int whip_receiver_main(unsigned long memory_bytes)

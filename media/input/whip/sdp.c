@@ -245,6 +245,8 @@ int sdp_parse(const char *text, size_t len, struct sdp_offer *ret_offer, struct 
 
 /* --- The answer --- */
 
+#define PASSIVE_PREFERENCE (4U << 13 | 8191U)
+
 /* Without the extension for the orientation, a phone turns its pictures itself. Browsers send
  * stereo, and repeat lost sound, only if the answer requests it. */
 static void put_codec(struct bytes *out, enum sdp_kind kind, const struct sdp_track *t)
@@ -272,13 +274,21 @@ static void put_codec(struct bytes *out, enum sdp_kind kind, const struct sdp_tr
     }
 }
 
-/* The priorities are those of host candidates with falling preferences (RFC 8445, 5.1.2.1). */
+/* The priorities are those of host candidates with falling preferences (RFC 8445, 5.1.2.1). TCP
+ * has a lower preference of its type (RFC 6544, 4.2), and comes last because ffmpeg takes the first
+ * candidate. */
 static void put_candidates(struct bytes *out, const struct sdp_local *local)
 {
-    for (unsigned i = 0; i < local->n_candidates; i++) {
+    const unsigned n = local->n_candidates;
+    for (unsigned i = 0; i < n; i++) {
         unsigned priority = 126U << 24 | (UINT16_MAX - i) << 8 | 255U;
         bytes_printf(out, "a=candidate:%u 1 udp %u %s %u typ host\r\n", i + 1, priority,
                      local->candidates[i].host, local->candidates[i].port);
+    }
+    for (unsigned i = 0; local->has_tcp && i < n; i++) {
+        unsigned priority = 90U << 24 | (PASSIVE_PREFERENCE - i) << 8 | 255U;
+        bytes_printf(out, "a=candidate:%u 1 tcp %u %s %u typ host tcptype passive\r\n", n + i + 1,
+                     priority, local->candidates[i].host, local->candidates[i].port);
     }
     bytes_printf(out, "a=end-of-candidates\r\n");
 }

@@ -166,6 +166,7 @@ static void on_ended(void *data)
 static void on_started(void *data)
 {
     struct udp_input *in = data;
+    in->process_id = env_random_u64(in->node->env);
     log_info(in->protocol->listening_event, "%s=%s pid=%ld", child_table[in->protocol->kind].verb,
              ADDRESS_TEXT(in->address->host, in->address->port), process_pid(in->child.process));
     if (in->protocol->started != NULL) {
@@ -173,10 +174,18 @@ static void on_started(void *data)
     }
 }
 
+static void close_listener(const struct udp_input *in)
+{
+    if (in->listener_fd > 0) {
+        close(in->listener_fd);
+    }
+}
+
 int udp_input_new(const struct udp_input *options, struct udp_input **ret_input, struct error *err)
 {
     struct udp_input *in = malloc(sizeof(*in));
     if (in == NULL) {
+        close_listener(options);
         return error_set(err, WEIR_ENOMEM, "UDP input");
     }
     *in = *options;
@@ -184,13 +193,14 @@ int udp_input_new(const struct udp_input *options, struct udp_input **ret_input,
     shares_init(&in->slots, &slot_kind, INPUT_CALLERS_MAX);
     int rc = process_udp_socket(in->address->host, in->address->port, &in->socket_fd, err);
     if (rc < 0) {
+        close_listener(in);
         free(in);
         return rc;
     }
-    const struct child_options child = {in->protocol->kind,  .shared_fd = in->socket_fd,
-                                        .restarts = true,    .queued_max = UNREAD_MAX,
-                                        .data = in,          .started = on_started,
-                                        .output = on_output, .ended = on_ended};
+    const struct child_options child = {
+        in->protocol->kind,    .shared_fd = in->socket_fd, .listener_fd = in->listener_fd,
+        .restarts = true,      .queued_max = UNREAD_MAX,   .data = in,
+        .started = on_started, .output = on_output,        .ended = on_ended};
     if (child_start(&in->child, in->node->env, &child) != 0) {
         udp_input_free(in);
         return error_set(err, WEIR_ENOMEM, "UDP input");
@@ -223,6 +233,7 @@ void udp_input_free(struct udp_input *in)
     if (in != NULL) {
         child_close(&in->child);
         close(in->socket_fd);
+        close_listener(in);
         free(in);
     }
 }

@@ -38,8 +38,10 @@ struct udp_input {
     const struct config_address *address;
     publisher_seat_cb seat;
     void *seat_data;
+    int listener_fd; /* above 0: the process gets it too, and the input closes it */
 
     int socket_fd;
+    uint64_t process_id; /* random; each process has another */
     struct child child;
     struct list callers;
     struct shares slots;
@@ -50,7 +52,7 @@ struct udp_input {
     } state;
 };
 
-/* `options` has the members up to `seat_data`. */
+/* `options` has the members up to `listener_fd`, which a failure closes too. */
 int udp_input_new(const struct udp_input *options, struct udp_input **ret_input, struct error *err);
 /* While the node stops. It ends the process once that has told all callers of their end. Call it
  * until it returns true. May be NULL. */

@@ -13,11 +13,13 @@
 #include "base/logging.h"
 #include "base/state/transitions.h"
 #include "base/text/strbuf.h"
+#include "config/whip_tcp.h"
 #include "media/input/whip/sdp.h"
 #include "media/input/whip/ufrags.h"
 #include "net/webrtc/probe_wire.h"
 #include "nodes/ingest/browser/refusals.h"
 #include "nodes/ingest/udp/gathering.h"
+#include "nodes/ingest/udp/port_metrics.h"
 #include "nodes/runtime/calls/calls.h"
 #include "nodes/services/encoders/refusal.h"
 #include "nodes/services/encoders/stream_key.h"
@@ -164,7 +166,12 @@ static void on_message(struct udp_input *in, struct udp_caller *caller,
 {
     char text[INPUT_TEXT_MAX];
     char key[ACCOUNT_SECRET_MAX];
+    struct port_counts counts;
     (void)in;
+    if (port_counts_get(m, &counts)) {
+        port_metrics_note(&counts);
+        return;
+    }
     if (caller == NULL || m->type != INPUT_WIRE_ANSWER || of(&caller->base)->state != OFFERED) {
         return;
     }
@@ -332,6 +339,24 @@ static void on_started(struct udp_input *in)
     const struct whip_probe_key key = whip_probe_key_of(in->node->config->secret);
     child_send_message(&in->child, &(struct input_message){INPUT_WIRE_START, 0, in->node->self->id,
                                                            &key, sizeof(key)});
+    port_metrics_note(&(struct port_counts){0});
+}
+
+/* Only whip.tcp = yes makes a node fail without TCP. `*ret_fd` is then unchanged. */
+static int listen_on_tcp(const struct config *config, int *ret_fd, struct error *err)
+{
+    const struct config_address *at = &config->listen.whip;
+    const char *obstacle = config_whip_tcp_obstacle(config);
+    struct error why;
+    if (config->whip_tcp == CONFIG_YES) {
+        return process_tcp_listener(at->host, at->port, ret_fd, err);
+    }
+    if (obstacle != NULL) {
+        log_info("whip_without_tcp", "port=%u reason=\"the port %s\"", at->port, obstacle);
+    } else if (process_tcp_listener(at->host, at->port, ret_fd, &why) != 0) {
+        log_warn("whip_tcp_failed", "port=%u reason=\"%s\"", at->port, why.text);
+    }
+    return 0;
 }
 
 int whip_input_new(struct node *node, publisher_seat_cb cb, void *data,
@@ -343,9 +368,11 @@ int whip_input_new(struct node *node, publisher_seat_cb cb, void *data,
                                                  .restarts = &restarts_total,
                                                  .started = on_started,
                                                  .message = on_message};
-    const struct udp_input options = {node, &protocol, &node->config->listen.whip, cb,
-                                      .seat_data = data};
-    int rc = udp_input_new(&options, ret_input, err);
+    struct udp_input options = {node, &protocol, &node->config->listen.whip, cb, .seat_data = data};
+    int rc = listen_on_tcp(node->config, &options.listener_fd, err);
+    if (rc == 0) {
+        rc = udp_input_new(&options, ret_input, err);
+    }
     if (rc == 0) {
         call_serve(node, &weir__whip_offer_request__descriptor, serve_offer, *ret_input);
         call_serve(node, &weir__whip_session_request__descriptor, serve_session, *ret_input);

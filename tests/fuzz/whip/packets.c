@@ -34,7 +34,7 @@ static void try_stun(const uint8_t *datagram, size_t len)
 {
     const struct datagram_path from = {.peer.v6.sin6_family = len % 8 == 0 ? AF_INET : AF_INET6};
     uint8_t response[STUN_RESPONSE_MAX];
-    struct stun_request request;
+    struct stun_message request;
     struct whip_probe probe;
     assert(!whip_probe_decode(datagram, len, &(struct whip_probe_key){{1}}, &probe));
     if (stun_parse(datagram, len, &request)) {

@@ -276,7 +276,7 @@ static void stun__refuses_any_changed_byte_and_other_credentials(void **state)
                      "\x74\x69\x6f\x6e\x21\x00\x06\x00\x08\x6f\x77\x6e\x3a\x70\x65"
                      "\x65\x72\x00\x25\x00\x00\x00\x08\x00\x14\xc8\x7f\xed\xde\x79"
                      "\x58\xe2\x65\x76\x7d\x8f\xa8\x41\x7a\xfa\x21\x38\x1e\x93\xea";
-    struct stun_request r;
+    struct stun_message r;
     (void)state;
     assert_true(stun_parse(data, sizeof(data) - 1, &r) && r.nominates);
     assert_true(stun_is_authentic(&r, "own", "password"));
