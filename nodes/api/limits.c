@@ -86,6 +86,15 @@ static const struct {
     [LIMIT_CODE_GUESSES_OF_CLIENT] = {"client_code_guesses", 100, HOUR_S / 4, NULL,
                                       "requests with a device's code in 15 minutes from one "
                                       "network address"},
+    [LIMIT_STAGE_CHANGES] = {"stage_changes", 240, HOUR_S / 12, NULL,
+                             "changes of stages in five minutes"},
+    [LIMIT_STAGE_INVITATIONS] = {"stage_invitations", 30, HOUR_S, NULL,
+                                 "invitations to a stage an hour"},
+    [LIMIT_STAGE_INVITATIONS_TO] = {"stage_invitations_to", 5, 24 * HOUR_S, NULL,
+                                    "invitations a day from one channel to one user"},
+    [LIMIT_STAGE_JOINS_OF_CLIENT] = {"client_stage_joins", 15, HOUR_S / 6, NULL,
+                                     "requests to join a stage in ten minutes from one network "
+                                     "address"},
 };
 
 /* The rates of a user, which only the homes of their subject count. That can double one during a
@@ -102,6 +111,7 @@ static const bool divided[sizeof(limits) / sizeof(limits[0])] = {
     [LIMIT_VIDEO_EDITS] = true,   [LIMIT_BULK_CHANGES] = true,
     [LIMIT_POSITIONS] = true,     [LIMIT_TIES] = true,
     [LIMIT_IMPORTS] = true,       [LIMIT_IMPORT_STEPS] = true,
+    [LIMIT_STAGE_CHANGES] = true,
 };
 
 /* A subject has at most RESERVATIONS_MAX places. A higher rate has several shares of `max` places,

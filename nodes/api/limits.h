@@ -55,6 +55,10 @@ enum api_limit {
     LIMIT_LOGIN_CODES_OF_CLIENT,
     LIMIT_CODE_GUESSES,
     LIMIT_CODE_GUESSES_OF_CLIENT,
+    LIMIT_STAGE_CHANGES,
+    LIMIT_STAGE_INVITATIONS,    /* that a user sends */
+    LIMIT_STAGE_INVITATIONS_TO, /* one user, from one channel */
+    LIMIT_STAGE_JOINS_OF_CLIENT,
 };
 
 /* A rate. `subject` is any text; only a keyed hash of it is stored. A repeated `item` counts once;

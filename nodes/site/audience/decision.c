@@ -63,8 +63,20 @@ static bool passes_video(const struct access_facts *facts, const struct access_v
     return passes_audience(&facts->user, &video->audience, is_for_list);
 }
 
+static bool may_speak(const struct access_facts *facts)
+{
+    const struct user_standing *user = &facts->user;
+    if (facts->channel_state != ACCOUNT_ACTIVE) {
+        return false;
+    }
+    return !user->is_logged_in || (is_active(user) && user->ban == ACCESS_NOT_BANNED);
+}
+
 bool access_is_allowed(const struct access_facts *facts)
 {
+    if (facts->purpose == ACCESS_SPEAK) {
+        return may_speak(facts);
+    }
     return passes_channel(facts) && passes_video(facts, &facts->video) &&
            passes_video(facts, &facts->origin);
 }

@@ -11,6 +11,7 @@ enum access_purpose {
     ACCESS_WATCH,
     ACCESS_LIST_IN_CHANNEL, /* for those who know the channel: its lists, feed and notifications */
     ACCESS_LIST_ON_SITE,    /* the directory, the search and raids */
+    ACCESS_SPEAK,           /* on its stage, with the host's link, which replaces the audience */
 };
 
 /* Only a channel's homes know its bans. */
