@@ -55,12 +55,22 @@ static const char *owner_name(const struct table_key *key, enum owner_kind kind)
     return name->data;
 }
 
+/* An entry about a person without an account has the user "". Older rules index that name too. */
+static bool is_indexed(const struct table_key *key, enum owner_kind kind, uint32_t level)
+{
+    if (!erasure_indexes(key->table, kind, level)) {
+        return false;
+    }
+    const bool may_lack_owner = erasure_rule_of(key->table, kind)->level >= VIEW_RULES_16;
+    return !may_lack_owner || owner_name(key, kind)[0] != '\0';
+}
+
 int erasure_index_set(struct fold_txn *txn, const struct table_key *key, bool present)
 {
     int rc = 0;
     for (enum owner_kind kind = 0; rc == 0 && kind < OWNER_KINDS; kind++) {
         struct key_bytes bytes;
-        if (erasure_indexes(key->table, kind, fold_rules(txn)) && key_encode(key, &bytes)) {
+        if (is_indexed(key, kind, fold_rules(txn)) && key_encode(key, &bytes)) {
             const struct table_key *in_index = INDEX_KEY(kind, owner_name(key, kind), &bytes);
             rc = present ? view_put_number(txn, in_index, fold_offset(txn))
                          : view_delete(txn, in_index);

@@ -18,6 +18,7 @@
 #include "views/recording/details.h"
 #include "views/recording/priv.h"
 #include "views/schedule/priv.h"
+#include "views/stage/priv.h"
 #include "views/statistics/priv.h"
 #include "views/text.h"
 #include "views/upload/priv.h"
@@ -85,6 +86,15 @@ static int fold_reservation(struct lifecycle_fold *f, const Weir__Reservation *m
     X(POSITION_DELETE, 15, positions_fold_delete, RESTORE_KEEP, EVENT_NONE, VIDEO_NONE)            \
     X(ATTEMPT_CLAIM, 16, attempts_fold_claim, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)                \
     X(ATTEMPT_END, 16, attempts_fold_end, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)                    \
+    X(STAGE_SET, 16, stage_fold_set, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)                         \
+    X(STAGE_CLOSE, 16, stage_fold_close, RESTORE_KEEP, EVENT_NONE, VIDEO_NONE)                     \
+    X(STAGE_LINK_CREATE, 16, stage_fold_link_create, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)         \
+    X(STAGE_LINK_REVOKE, 16, stage_fold_link_revoke, RESTORE_KEEP, EVENT_NONE, VIDEO_NONE)         \
+    X(STAGE_SOURCES_RESET, 16, stage_fold_sources_reset, RESTORE_KEEP, EVENT_NONE, VIDEO_NONE)     \
+    X(STAGE_JOIN, 16, stage_fold_join, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)                       \
+    X(SPEAKER_SET, 16, stage_fold_speaker_set, RESTORE_SPECIAL, EVENT_NONE, VIDEO_NONE)            \
+    X(SPEAKER_BROADCAST, 16, stage_fold_broadcast, RESTORE_SPECIAL, EVENT_NONE, VIDEO_NONE)        \
+    X(SPEAKER_REMOVE, 16, stage_fold_speaker_remove, RESTORE_KEEP, EVENT_NONE, VIDEO_NONE)         \
     /* The room has the event of a follow. After a restore, tasks repeat what was undone. */       \
     X(FOLLOW_CHANGE, 13, follows_fold_change, RESTORE_SPECIAL, EVENT_NONE, VIDEO_NONE)             \
     X(FOLLOWER_CHANGE, 13, follows_fold_follower, RESTORE_UNDO, EVENT_NONE, VIDEO_NONE)            \

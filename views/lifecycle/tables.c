@@ -11,6 +11,7 @@
 #include "views/positions/positions.h"
 #include "views/recording/tables.h"
 #include "views/schedule/priv.h"
+#include "views/stage/priv.h"
 #include "views/statistics/tables.h"
 #include "views/upload/tables.h"
 
@@ -171,5 +172,9 @@ const struct view_table *const lifecycle_tables[] = {
     &recording_sources,
     &source_index,
     &upload_results,
+    &stage_states,
+    &stage_speakers,
+    &stage_link_states,
+    &stage_appearances,
     NULL,
 };

@@ -7,6 +7,7 @@
 
 #include "nodes/commands/restore/audiences.h"
 #include "nodes/commands/restore/removals.h"
+#include "nodes/commands/restore/stage.h"
 #include "proto/accounts.pb-c.h"
 #include "views/accounts/accounts.h"
 #include "views/accounts/groups.h"
@@ -718,6 +719,8 @@ static const struct {
     {LIFECYCLE(FOLLOW_CHANGE), follow_change},
     {LIFECYCLE(FOLLOWS_ERASE), follows_erase},
     {LIFECYCLE(RESERVATION), reservation},
+    {LIFECYCLE(SPEAKER_SET), restore_speaker_set},
+    {LIFECYCLE(SPEAKER_BROADCAST), restore_speaker_broadcast},
 
     {CHAT(UNBAN), unban},
     {CHAT(RESTORE), message_restore},

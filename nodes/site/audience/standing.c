@@ -4,8 +4,8 @@
 #include "views/chat/chat.h"
 #include "views/stop/stop.h"
 
-static enum access_ban read_ban(struct views *views, const char *channel, const char *user,
-                                int64_t now_ms)
+enum access_ban standing_ban(struct views *views, const char *channel, const char *user,
+                             int64_t now_ms)
 {
     struct chat_ban ban;
     if (views_stop_of_key(views, VIEW_CHAT, channel) != NULL) {
@@ -33,7 +33,7 @@ int standing_of_user(struct views *views, const char *channel, const char *user,
     }
     ret_user->given_role = role;
     if (access_ban_suspends(role)) {
-        ret_user->ban = read_ban(views, channel, user, now_ms);
+        ret_user->ban = standing_ban(views, channel, user, now_ms);
     }
     return 0;
 }

@@ -11,6 +11,10 @@
 int standing_of_user(struct views *views, const char *channel, const char *user, int64_t now_ms,
                      struct user_standing *ret_user);
 
+/* A time-out counts as a ban. */
+enum access_ban standing_ban(struct views *views, const char *channel, const char *user,
+                             int64_t now_ms);
+
 /* The role that is in effect. WEIR_EUNAVAILABLE, without a role: a ban may have suspended it. */
 int standing_role(struct views *views, const char *channel, const char *user, int64_t now_ms,
                   enum account_role *ret_role);

@@ -1,0 +1,187 @@
+#include "views/stage/appearances.h"
+
+#include <string.h>
+#include <sys/param.h>
+
+#include "views/stage/priv.h"
+#include "views/text.h"
+
+/* --- Reading --- */
+
+struct search {
+    struct appearance_key before;
+    uint32_t speaker; /* STAGE_HOST: any */
+    unsigned left;    /* entries to read */
+    struct appearance *found;
+};
+
+static int take(const struct stored_key *kv, struct appearance_key key, struct appearance *ret)
+{
+    const Weir__StoredAppearance *m = NULL;
+    int rc = stored_message(kv, &m);
+    if (rc != 0) {
+        return rc;
+    }
+    *ret = (struct appearance){.key = key, .end_ms = m->end_ms};
+    if (strlen(m->name) > SPEAKER_NAME_MAX || m->n_channels > APPEARANCE_CHANNELS_MAX ||
+        !stored_name(kv, "user", ret->user)) {
+        return WEIR_ECORRUPT;
+    }
+    text_copy(ret->name, sizeof(ret->name), m->name);
+    for (; ret->n_channels < m->n_channels; ret->n_channels++) {
+        if (!name_valid(m->channels[ret->n_channels])) {
+            return WEIR_ECORRUPT;
+        }
+        text_copy(ret->channels[ret->n_channels], NAME_LEN_MAX + 1, m->channels[ret->n_channels]);
+    }
+    return 1;
+}
+
+static bool is_before(struct appearance_key a, struct appearance_key b)
+{
+    return a.start_ms < b.start_ms || (a.start_ms == b.start_ms && a.speaker < b.speaker);
+}
+
+static int take_if_wanted(void *data, const struct stored_key *kv)
+{
+    struct search *search = data;
+    const struct appearance_key key = {stored_number(kv, "start_ms"),
+                                       (uint32_t)stored_number(kv, "speaker")};
+    if (search->left-- == 0) {
+        return WEIR_ENOTFOUND;
+    }
+    if (!is_before(key, search->before) ||
+        (search->speaker != STAGE_HOST && search->speaker != key.speaker)) {
+        return 0;
+    }
+    return take(kv, key, search->found);
+}
+
+static int search_in(struct fold_txn *txn, const char *channel, struct search *search,
+                     int64_t now_ms)
+{
+    const Weir__StoredStage *stage = NULL;
+    const struct view_range range = {
+        .prefix = KEY(stage_appearances, channel),
+        .from = KEY(stage_appearances, channel, search->before.start_ms, search->before.speaker),
+        .reverse = true};
+    int rc = view_scan_range(txn, range, take_if_wanted, search);
+    if (rc <= 0) {
+        return rc == 0 ? WEIR_ENOTFOUND : rc;
+    }
+    rc = view_get(txn, KEY(stage_states, channel), &stage);
+    /* No record has ended it, if its stage was abandoned. */
+    if (rc == 0 && search->found->end_ms == 0 && stage->closes_ms <= now_ms) {
+        search->found->end_ms = MAX(stage->closes_ms, search->found->key.start_ms);
+    }
+    return rc;
+}
+
+static int find(struct views *views, const char *channel, struct search search, int64_t now_ms,
+                struct appearance *ret_appearance)
+{
+    struct fold_txn *txn = NULL;
+    struct appearance found = {0};
+    int rc = stage_read_begin(views, channel, &txn);
+    if (rc != 0) {
+        return rc;
+    }
+    search.left = APPEARANCE_SEARCH_MAX;
+    search.found = &found;
+    rc = search_in(txn, channel, &search, now_ms);
+    views_read_end(txn);
+    if (rc == 0) {
+        *ret_appearance = found;
+    }
+    return rc;
+}
+
+int appearance_before(struct views *views, const char *channel, struct appearance_key key,
+                      int64_t now_ms, struct appearance *ret_appearance)
+{
+    return find(views, channel, (struct search){.before = key}, now_ms, ret_appearance);
+}
+
+int appearance_of_speaker(struct views *views, const char *channel, uint32_t speaker,
+                          int64_t now_ms, struct appearance *ret_appearance)
+{
+    const struct search search = {.before.start_ms = INT64_MAX, .speaker = speaker};
+    if (speaker == STAGE_HOST) {
+        return WEIR_ENOTFOUND;
+    }
+    return find(views, channel, search, now_ms, ret_appearance);
+}
+
+/* --- The fold --- */
+
+static int end(struct fold_txn *txn, const char *channel, const struct speaker *s, int64_t end_ms)
+{
+    const struct table_key *key = KEY(stage_appearances, channel, s->on_air_ms, s->id, s->user);
+    Weir__StoredAppearance *m = NULL;
+    int rc = view_get(txn, key, &m);
+    if (rc != 0) {
+        return rc;
+    }
+    m->name = message_text(s->name);
+    m->end_ms = MAX(end_ms, s->on_air_ms);
+    return view_put(txn, key, &m->base);
+}
+
+static void add_channel(Weir__StoredAppearance *m, const char *name)
+{
+    for (size_t i = 0; i < m->n_channels; i++) {
+        if (strcmp(m->channels[i], name) == 0) {
+            return;
+        }
+    }
+    if (m->n_channels < APPEARANCE_CHANNELS_MAX) {
+        m->channels[m->n_channels++] = message_text(name);
+    }
+}
+
+/* Begins it, or adds the channels that have begun to broadcast the stage. */
+static int update(struct fold_txn *txn, const struct stage *stage, const struct speaker *s)
+{
+    const struct table_key *key =
+        KEY(stage_appearances, stage->channel, s->on_air_ms, s->id, s->user);
+    const Weir__StoredAppearance *old = NULL;
+    int rc = view_get(txn, key, &old);
+    if (rc != 0) {
+        return rc;
+    }
+    char *channels[APPEARANCE_CHANNELS_MAX];
+    Weir__StoredAppearance m = WEIR__STORED_APPEARANCE__INIT;
+    m.name = message_text(s->name);
+    m.channels = channels;
+    for (size_t i = 0; i < old->n_channels; i++) {
+        add_channel(&m, old->channels[i]);
+    }
+    const char *names[STAGE_CHANNELS_MAX];
+    const unsigned n_names = stage_channels(stage, names);
+    for (unsigned i = 1; i < n_names; i++) {
+        add_channel(&m, names[i]);
+    }
+    if (old->name[0] != '\0' && old->end_ms == 0 && old->n_channels == m.n_channels) {
+        return 0;
+    }
+    return view_put(txn, key, &m.base);
+}
+
+int appearances_store(struct fold_txn *txn, const struct stage *before, const struct stage *after,
+                      int64_t now_ms)
+{
+    int rc = 0;
+    for (unsigned i = 0; rc == 0 && i < before->n_speakers; i++) {
+        const struct speaker *old = &before->speakers[i];
+        const struct speaker *s = stage_speaker(after, old->id);
+        if (old->state == SPEAKER_ON_AIR && (s == NULL || s->state != SPEAKER_ON_AIR)) {
+            rc = end(txn, before->channel, old, MIN(now_ms, before->closes_ms));
+        }
+    }
+    for (unsigned i = 0; rc == 0 && i < after->n_speakers; i++) {
+        if (after->speakers[i].state == SPEAKER_ON_AIR) {
+            rc = update(txn, after, &after->speakers[i]);
+        }
+    }
+    return rc;
+}

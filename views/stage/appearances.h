@@ -1,0 +1,34 @@
+/* Who was on air on a stage (stage.h), and when. The times are the log's, so one appearance can
+ * span several broadcasts, or none. Errors are as for stage_read. Loop thread. */
+#ifndef VIEWS_STAGE_APPEARANCES_H
+#define VIEWS_STAGE_APPEARANCES_H
+
+#include "views/stage/stage.h"
+
+#define APPEARANCE_AGE_MS           (365 * 86400000LL)
+#define APPEARANCE_ANONYMOUS_AGE_MS (90 * 86400000LL) /* such a speaker can't delete an account */
+#define APPEARANCE_CHANNELS_MAX     12
+
+struct appearance_key {
+    int64_t start_ms;
+    uint32_t speaker;
+};
+
+struct appearance {
+    struct appearance_key key;
+    int64_t end_ms; /* 0: the speaker is still on air */
+    char name[SPEAKER_NAME_MAX + 1];
+    char user[NAME_LEN_MAX + 1]; /* "": not logged in */
+    unsigned n_channels;         /* of the speakers who broadcast the stage meanwhile */
+    char channels[APPEARANCE_CHANNELS_MAX][NAME_LEN_MAX + 1];
+};
+
+/* The newest one before this key. WEIR_ENOTFOUND: there is none. */
+int appearance_before(struct views *views, const char *channel, struct appearance_key key,
+                      int64_t now_ms, struct appearance *ret_appearance);
+/* The speaker's newest one, among the channel's last APPEARANCE_SEARCH_MAX. WEIR_ENOTFOUND. */
+#define APPEARANCE_SEARCH_MAX 1000
+int appearance_of_speaker(struct views *views, const char *channel, uint32_t speaker,
+                          int64_t now_ms, struct appearance *ret_appearance);
+
+#endif
