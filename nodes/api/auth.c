@@ -146,7 +146,7 @@ static void require_watcher(struct api_request *req)
     const struct endpoint *e = req->endpoint;
     struct account_audience audience;
     if (e->right != API_USER || !endpoint_is_of_channel(e) || strcmp(e->method, "DELETE") == 0 ||
-        req->who.user[0] == '\0' ||
+        e->guard == GUARD_NONE || req->who.user[0] == '\0' ||
         !api_check(req, watch_audience(req->views, req->name, &audience), "channel")) {
         return;
     }

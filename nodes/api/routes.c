@@ -27,6 +27,8 @@ extern const struct endpoint api_multitrack[], api_proxy_check[];
 extern const struct endpoint api_alert_design[], api_alert_files[];
 extern const struct endpoint api_automatic_captions[];
 extern const struct endpoint api_sitemap[];
+extern const struct endpoint api_stage[], api_stage_appearances[], api_stage_joining[],
+    api_stage_links[], api_stage_speakers[];
 
 const struct endpoint *const api_routes[] = {
     api_site,
@@ -110,6 +112,11 @@ const struct endpoint *const api_routes[] = {
     api_caption_files,
     api_caption_edits,
     api_transcriptions,
+    api_stage,
+    api_stage_links,
+    api_stage_joining,
+    api_stage_speakers,
+    api_stage_appearances,
     api_bans,
     api_chat_send,
     api_chatters,

@@ -223,6 +223,7 @@ static const struct {
     [CHAT_BODY(DECIDE)] = {"decide", "id status winner by", NULL},
     [CHAT_BODY(RAID)] = {"raid", "channel viewers by", NULL},
     [CHAT_BODY(COPY)] = {NULL, "", put_copy},
+    [CHAT_BODY(STAGE_ACTION)] = {"stage", "action speaker user by", NULL},
 };
 
 void chat_event_put(struct bytes *out, struct views *views, const struct chat_item *item,

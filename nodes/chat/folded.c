@@ -6,6 +6,13 @@
 #include "nodes/chat/policy.h"
 #include "nodes/runtime/json/members.h"
 
+static bool invites(const Weir__ChatRecord *r, const char *user)
+{
+    return r->body_case == CHAT_BODY(STAGE_ACTION) && user[0] != '\0' &&
+           strcmp(r->stage_action->action, "invite") == 0 &&
+           strcmp(r->stage_action->user, user) == 0;
+}
+
 /* These frames are no events of the room: they have no offset and are not resumed. */
 static void tell_moderation(struct room *room, const Weir__ChatRecord *r, const char *reviewed)
 {
@@ -18,6 +25,10 @@ static void tell_moderation(struct room *room, const Weir__ChatRecord *r, const 
         if (reviewed != NULL && strcmp(sub->conn->user, reviewed) == 0) {
             struct bytes json = answer_begin("reviewed", room->name, NULL);
             members_put(&json, "allow", chat_body(r));
+            conn_answer(sub->conn, &json);
+        }
+        if (invites(r, sub->conn->user)) {
+            struct bytes json = answer_begin("invited", room->name, NULL);
             conn_answer(sub->conn, &json);
         }
     }

@@ -42,7 +42,9 @@
     X(EXPIRE, 9, chat_fold_expire, RESTORE_KEEP, EVENT_NONE)                                       \
     /* Restored nodes drop the replays again. */                                                   \
     X(DROP_REPLAY, 9, chat_fold_drop_replay, RESTORE_UNDO, EVENT_NONE)                             \
-    X(COMBINED, 9, chat_fold_combined, RESTORE_UNDO, EVENT_NONE)
+    X(COMBINED, 9, chat_fold_combined, RESTORE_UNDO, EVENT_NONE)                                   \
+    /* Only for moderators. A restore keeps it, like the removal that it notes. */                 \
+    X(STAGE_ACTION, 16, chat_fold_stage_action, RESTORE_KEEP, EVENT_NONE)
 
 RECORDS(RECORD_FOLD)
 static const struct record_type types[] = {RECORDS(RECORD_TYPE)};

@@ -34,6 +34,7 @@ int chat_fold_pin(struct chat_fold *f, const Weir__ChatPin *m);
 int chat_fold_purge(struct chat_fold *f, const Weir__ChatPurge *m);
 int chat_fold_review(struct chat_fold *f, const Weir__ChatReview *m);
 int chat_fold_filter(struct chat_fold *f, const Weir__ChatFilter *m);
+int chat_fold_stage_action(struct chat_fold *f, const Weir__ChatStageAction *m);
 int chat_fold_ban_list(struct chat_fold *f, const Weir__ChatBanList *m);
 int chat_fold_emote(struct chat_fold *f, const Weir__ChatEmote *m);
 int chat_fold_undo(struct chat_fold *f, const Weir__ChatUndo *m);

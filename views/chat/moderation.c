@@ -221,6 +221,19 @@ int chat_fold_unban(struct chat_fold *f, const Weir__ChatUnban *m)
     return act(f, f->record->message, m->user);
 }
 
+/* --- The stage --- */
+
+int chat_fold_stage_action(struct chat_fold *f, const Weir__ChatStageAction *m)
+{
+    const bool invites = strcmp(m->action, "invite") == 0;
+    const bool is_known = invites || strcmp(m->action, "mute") == 0 ||
+                          strcmp(m->action, "unmute") == 0 || strcmp(m->action, "remove") == 0;
+    if (!is_known || !name_valid(m->by) || (m->user[0] != '\0' && !name_valid(m->user))) {
+        return VERDICT_MALFORMED;
+    }
+    return chat_log(f, f->record->message, m->user);
+}
+
 /* --- Settings and the policy --- */
 
 static int set(struct chat_fold *f, uint32_t setting, uint32_t value, const char *by)

@@ -14,6 +14,7 @@
 #include "nodes/site/audience/right.h"
 #include "proto/chat.pb-c.h"
 #include "views/recording/recording.h"
+#include "views/stage/appearances.h"
 
 #define SLICE_RECORDS 32
 #define REASONS_MAX   20   /* different ones of a report */
@@ -58,6 +59,7 @@ static void parse_report(struct api_request *req, struct report *r)
     r->offset = api_number64(req, "offset", REPORT_NONE);
     r->broadcast = node_id_parse(api_text(req, "broadcast"));
     r->clip = node_id_parse(api_text(req, "clip"));
+    r->speaker = api_number(req, "speaker", 0);
     api_name_parse(channel, r->channel);
     api_name_parse(user, r->user);
     (void)snprintf(r->text, sizeof(r->text), "%s", text);
@@ -66,6 +68,8 @@ static void parse_report(struct api_request *req, struct report *r)
         API_MALFORMED(req, "channel", "a name was expected");
     } else if (user[0] != '\0' && r->user[0] == '\0') {
         API_MALFORMED(req, "user", "a name was expected");
+    } else if (r->speaker != 0 && r->offset != REPORT_NONE) {
+        API_MALFORMED(req, "speaker", "a report is about a speaker or a message, not both");
     }
 }
 
@@ -121,11 +125,32 @@ static bool require_reader(struct api_request *req)
     return false;
 }
 
+/* Only those who were on air can be named, because the reporter's export shows the account. */
+static void read_speaker(struct api_request *req, struct report *r)
+{
+    struct appearance appearance;
+    struct account_audience audience;
+    if (!api_require_rules(req, VIEW_LIFECYCLE, r->channel, STAGE_RULES) ||
+        !api_catch_up(req, VIEW_LIFECYCLE, r->channel) ||
+        !api_check(req, accounts_audience(req->views, r->channel, &audience), "channel")) {
+        return;
+    }
+    int rc =
+        appearance_of_speaker(req->views, r->channel, r->speaker, api_now_ms(req), &appearance);
+    if (rc == 0 && appearance.end_ms != 0 && appearance.end_ms < audience.chat_from_ms) {
+        rc = WEIR_ENOTFOUND; /* it was for another audience */
+    }
+    if (api_check(req, rc, "speaker")) {
+        (void)snprintf(r->user, sizeof(r->user), "%s", appearance.user);
+        (void)snprintf(r->text, sizeof(r->text), "%s", appearance.name);
+    }
+}
+
 static void post_reports(struct api_request *req)
 {
     struct report r = {.created_ms = api_now_ms(req)};
     parse_report(req, &r);
-    bool needs_home = r.offset != REPORT_NONE || r.broadcast != 0 || r.clip != 0;
+    bool needs_home = r.offset != REPORT_NONE || r.broadcast != 0 || r.clip != 0 || r.speaker != 0;
     if (needs_home && api_hand_to_home(req, &home_report, r.channel)) {
         return;
     }
@@ -133,6 +158,9 @@ static void post_reports(struct api_request *req)
     memcpy(r.by, req->who.user, sizeof(r.by));
     if (api_find_channel(req, NULL) && r.offset != REPORT_NONE && require_reader(req)) {
         read_message(req, &r);
+    }
+    if (r.speaker != 0 && require_reader(req)) {
+        read_speaker(req, &r);
     }
     check_video(req, &r);
     report_id(&r, r.id);
@@ -158,6 +186,7 @@ static const struct field report_fields[] = {
     OPTIONAL("broadcast", STRING),
     OPTIONAL("clip", STRING),
     OPTIONAL("ticket", STRING),
+    OPTIONAL("speaker", INTEGER, .min = 1, .max = INT32_MAX),
     {0}};
 
 const struct api_home_step home_report = {.name = "report",
@@ -208,6 +237,9 @@ static json_t *report_json(const struct report *r)
     }
     if (r->clip != 0) {
         o = json_with_field(o, "clip", json_sprintf("%016" PRIx64, r->clip));
+    }
+    if (r->speaker != 0) {
+        o = json_with_field(o, "speaker", json_integer(r->speaker));
     }
     return o;
 }
@@ -314,7 +346,7 @@ static void delete_report(struct api_request *req)
 
 const struct endpoint api_reports[] = {
     API_ROW("POST", "/api/reports", API_USER, AT_CHOSEN, NO_PURGE, post_reports, report_fields,
-            "201 {id}", "reports a channel, a user or a chat message to the staff, once",
+            "201 {id}", "reports a channel, a user, a speaker or a chat message to the staff, once",
             .pass = true, .scopes = "moderate"),
     API_ROW("POST", "/api/reports/anonymous", API_ANYONE, AT_CHOSEN, NO_PURGE, post_anonymous,
             TAKES(REQUIRED("channel", STRING),

@@ -141,6 +141,7 @@ static void on_sent(struct transfer *transfer)
 /* A recipient is USER.ID for a browser, and USER for a mailbox. */
 static void offer_to(const struct offer *o, const char *recipient)
 {
+    const struct problem_notice *n = o->notice;
     struct problem_notices *all = o->all;
     struct sending *s = all->n_sending < SENDING_MAX ? calloc(1, sizeof(*s)) : NULL;
     if (s == NULL) {
@@ -148,7 +149,8 @@ static void offer_to(const struct offer *o, const char *recipient)
     }
     s->all = all;
     (void)snprintf(s->recipient, sizeof(s->recipient), "%s", recipient);
-    (void)snprintf(s->key, sizeof(s->key), "%s|%s|%s", o->notice->key, o->notice->name, recipient);
+    (void)snprintf(s->key, sizeof(s->key), "%s%s|%s|%s", n->key,
+                   n->occasion != NULL ? n->occasion : "", n->name, recipient);
     if (memo_get(&all->sent, s->key, now_ms(all), NULL) == NULL) {
         s->transfer = make_transfer(o, s);
     }
@@ -174,6 +176,11 @@ static void queue_mail(const struct offer *o)
     const struct problem_notice *n = o->notice;
     char to[EMAIL_MAX + 1];
     char site[CONFIG_URL_MAX];
+    struct notify_settings settings;
+    if (n->obeys_mail_setting &&
+        (notify_settings(api->node->views, o->user.name, &settings) != 0 || !settings.mail)) {
+        return;
+    }
     if (!email_verified(api, &o->user, to)) {
         return;
     }

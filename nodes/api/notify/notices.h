@@ -1,6 +1,6 @@
-/* Mails and pushes about a problem that an operator or an owner must solve. A full or frozen disk
- * stops the log, so these are sent directly. Only this process remembers who got one. Loop
- * thread. */
+/* Mails and pushes about a problem that an operator or an owner must solve, or about an invitation
+ * to a stage. A full or frozen disk stops the log, so these are sent directly. Only this process
+ * remembers who got one. Loop thread. */
 #ifndef NODES_API_NOTIFY_NOTICES_H
 #define NODES_API_NOTIFY_NOTICES_H
 
@@ -13,6 +13,9 @@ struct problem_notice {
     const char *name;  /* of what has the problem */
     const char *path;  /* of the screen with the details */
     int64_t full_in_s; /* of a disk; -1: unknown */
+    /* Tells notices with the same key and name apart. Up to 16 bytes; may be NULL. */
+    const char *occasion;
+    bool obeys_mail_setting; /* for a queued one: only users who want notifications get a mail */
 };
 
 struct problem_notices {

@@ -443,6 +443,27 @@ static const struct operation site[] = {
     {0},
 };
 
+static const struct operation stage[] = {
+    OPERATION("GET", "/api/channels/NAME/stage", "getStage"),
+    OPERATION("PATCH", "/api/channels/NAME/stage", "changeStage"),
+    OPERATION("GET", "/api/channels/NAME/stage/sources", "listStageSources"),
+    OPERATION("POST", "/api/channels/NAME/stage/sources/reset", "resetStageSources"),
+    OPERATION("GET", "/api/channels/NAME/stage/links", "listStageLinks"),
+    OPERATION("POST", "/api/channels/NAME/stage/links", "createStageLink"),
+    OPERATION("DELETE", "/api/channels/NAME/stage/links/ID", "revokeStageLink"),
+    OPERATION("GET", "/api/channels/NAME/stage/own-links", "listOwnStageLinks"),
+    OPERATION("POST", "/api/channels/NAME/stage/invitation", "getStageInvitation"),
+    OPERATION("POST", "/api/channels/NAME/stage/speakers", "joinStage",
+              .callers = CALLERS_WATCHERS),
+    OPERATION("POST", "/api/channels/NAME/stage/leave", "leaveStage"),
+    OPERATION("PATCH", "/api/channels/NAME/stage/speakers/ID", "changeSpeaker"),
+    OPERATION("DELETE", "/api/channels/NAME/stage/speakers/ID", "removeSpeaker"),
+    OPERATION("PUT", "/api/channels/NAME/stage/speakers/ID/broadcast", "startSpeakerBroadcast"),
+    OPERATION("DELETE", "/api/channels/NAME/stage/speakers/ID/broadcast", "endSpeakerBroadcast"),
+    OPERATION("GET", "/api/channels/NAME/stage/appearances", "listAppearances"),
+    {0},
+};
+
 static const struct operation statistics[] = {
     OPERATION("GET", "/api/channels/NAME/viewers", "getViewerCounts"),
     OPERATION("GET", "/api/channels/NAME/playback", "getPlaybackStatistics"),
@@ -577,6 +598,8 @@ const struct subject openapi_subjects[] = {
      "Sessions, API tokens, passwords and second factors.", sessions},
     {"site", "Site settings",
      "The site's name, images, pages and first steps, and the description of its API.", site},
+    {"stage", "Stages and speakers",
+     "People who talk with a channel's host, and appear in the broadcast.", stage},
     {"statistics", "Statistics", "Viewers, watch time and the quality of playback.", statistics},
     {"storage", "Storage limits and the trash",
      "What a channel keeps, and how deleted things are restored.", storage},

@@ -27,11 +27,14 @@ static void hash_text(const char *text, const uint8_t *key, size_t key_len,
 
 void report_id(const struct report *r, char ret_id[REPORT_ID_SIZE])
 {
-    char text[2 * NAME_LEN_MAX + 80];
+    char text[2 * NAME_LEN_MAX + 96];
     struct strbuf b = strbuf_over(text, sizeof(text));
     strbuf_printf(&b, "%s|%s|%" PRId64, r->channel, r->user, r->offset);
     if (r->broadcast != 0 || r->clip != 0) {
         strbuf_printf(&b, "|%" PRIx64 "|%" PRIx64, r->broadcast, r->clip);
+    }
+    if (r->speaker != 0) {
+        strbuf_printf(&b, "|s%" PRIu32, r->speaker);
     }
     hash_text(text, NULL, 0, ret_id);
 }
@@ -62,6 +65,7 @@ bool report_read(const struct api *api, const Weir__PrivateRecord *record,
         (void)snprintf(r->by, sizeof(r->by), "%s", by);
         r->broadcast = (uint64_t)json_integer_value(json_object_get(json, "broadcast"));
         r->clip = (uint64_t)json_integer_value(json_object_get(json, "clip"));
+        r->speaker = (uint32_t)json_integer_value(json_object_get(json, "speaker"));
         report_id(r, r->id);
     }
     json_decref(json);
@@ -73,13 +77,14 @@ static void start_put(struct api_request *req, const char *name, const struct re
     struct bytes sealed;
     Weir__PrivateReport m = WEIR__PRIVATE_REPORT__INIT;
     bytes_init(&sealed, CONTENT_MAX);
-    seal_put_json(&req->api->seal,
-                  JSON_OBJECT(JSON_INT("broadcast", report->broadcast),
-                              JSON_INT("clip", report->clip), JSON_TEXT("channel", report->channel),
-                              JSON_TEXT("user", report->user), JSON_INT("offset", report->offset),
-                              JSON_TEXT("text", report->text), JSON_TEXT("reason", report->reason),
-                              JSON_TEXT("by", report->by)),
-                  &sealed);
+    seal_put_json(
+        &req->api->seal,
+        JSON_OBJECT(JSON_INT("broadcast", report->broadcast), JSON_INT("clip", report->clip),
+                    JSON_TEXT("channel", report->channel), JSON_TEXT("user", report->user),
+                    JSON_INT("offset", report->offset), JSON_TEXT("text", report->text),
+                    JSON_TEXT("reason", report->reason), JSON_TEXT("by", report->by),
+                    JSON_WHEN(report->speaker != 0, JSON_INT("speaker", report->speaker))),
+        &sealed);
     m.created_ms = report->created_ms;
     m.content = (ProtobufCBinaryData){sealed.len, sealed.data};
     (void)api_check(req, bytes_error(&sealed), "report");

@@ -16,6 +16,7 @@ struct report {
     char user[NAME_LEN_MAX + 1]; /* "": about the channel */
     int64_t offset;              /* of a chat message */
     uint64_t broadcast, clip;    /* 0: none */
+    uint32_t speaker;            /* on the channel's stage; `text` is then the name. 0: none */
     char text[CHAT_TEXT_MAX + 1], reason[CHAT_REASON_MAX + 1];
     char by[NAME_LEN_MAX + 1]; /* "": a visitor, or the account was deleted */
     int64_t created_ms;

@@ -109,7 +109,7 @@ void gate_screen(const struct gate_request *r, const struct gate_policy *policy,
     char *unmasked = words_as_read(text, normal);
     for (size_t i = 0; answer->verdict == VERDICT_OK && i < policy->stored->n_entries; i++) {
         const Weir__ChatRecord *e = policy->stored->entries[i];
-        if (e->body_case == CHAT_BODY(BAN_LIST) && role < ACCOUNT_VIP) {
+        if (e->body_case == CHAT_BODY(BAN_LIST) && role < ACCOUNT_VIP && r->user[0] != '\0') {
             check_shared_ban(r, e->ban_list->channel, answer);
         }
         if (e->body_case != CHAT_BODY(FILTER) || normal[0] == '\0') {
@@ -129,16 +129,21 @@ void gate_screen(const struct gate_request *r, const struct gate_policy *policy,
 
 /* --- Everything but chat messages --- */
 
-static void check_standing(const struct gate_request *r, struct gate_answer *answer)
+static void check_channel(const struct gate_request *r, struct gate_answer *answer)
 {
-    struct chat_ban ban;
     enum account_state channel = accounts_channel_state_of(r->views, r->channel);
     if (channel == ACCOUNT_CLOSED) {
         refuse(answer, VERDICT_CLOSED, "%s is closed", r->channel);
     } else if (channel == ACCOUNT_SUSPENDED) {
         refuse(answer, VERDICT_SUSPENDED, "%s is %s", r->channel,
                accounts_channel_word(r->views, r->channel));
-    } else if (accounts_user_state(r->views, r->user) != ACCOUNT_ACTIVE) {
+    }
+}
+
+static void check_user(const struct gate_request *r, struct gate_answer *answer)
+{
+    struct chat_ban ban;
+    if (accounts_user_state(r->views, r->user) != ACCOUNT_ACTIVE) {
         refuse(answer, VERDICT_SUSPENDED, "the account %s is not active", r->user);
     } else if (chat_ban_of(r->views, r->channel, r->user, env_wall_ms(r->env), &ban) == 0) {
         refuse(answer, VERDICT_BANNED, "you are banned from %s%s%s", r->channel,
@@ -190,7 +195,7 @@ static int check_text(const struct gate_request *r, enum gate_kind kind, const c
     char *normal = words_normal(text);
     int rc = normal != NULL ? gate_policy_load(r->views, r->channel, &policy) : WEIR_ENOMEM;
     (void)standing_role(r->views, r->channel, r->user, env_wall_ms(r->env), &role);
-    if (rc == 0 && text[0] != '\0' && role < ACCOUNT_VIP) {
+    if (rc == 0 && text[0] != '\0' && role < ACCOUNT_VIP && kind != GATE_SPEAKER) {
         m.has_link = words_have_link(text, normal);
         m.only_emotes = kind != GATE_MESSAGE || emote_scan(text, is_emote, &policy);
         rc = check_modes(r, kind, &m, answer);
@@ -212,7 +217,10 @@ int gate_check(const struct gate_request *r, enum gate_kind kind, const char *te
 {
     const char *fault = text[0] != '\0' ? text_fault(text) : NULL;
     *ret_answer = (struct gate_answer){0};
-    check_standing(r, ret_answer);
+    check_channel(r, ret_answer);
+    if (kind != GATE_SPEAKER || r->user[0] != '\0') {
+        check_user(r, ret_answer);
+    }
     if (fault != NULL) {
         refuse(ret_answer, VERDICT_MALFORMED, "%s", fault);
     }

@@ -25,7 +25,7 @@ enum gate_kind {
     GATE_NOTICE,   /* the user's name is the text; of the modes only the pause applies */
     GATE_TITLE,    /* all modes apply but those for emotes, pace and repetitions */
     GATE_MESSAGE,  /* of a tip: the same, and the mode for emotes */
-    GATE_SPEAKER, /* a name on the stage, also without a user; no mode applies but that for links */
+    GATE_SPEAKER,  /* a name on the stage, also without a user; no mode applies */
 };
 
 struct gate_request {
