@@ -41,6 +41,7 @@
 #include "nodes/services/recorder/recorder.h"
 #include "nodes/services/relays/relays.h"
 #include "nodes/services/speech/speech.h"
+#include "nodes/services/stage/service.h"
 #include "nodes/services/store_routes.h"
 #include "nodes/services/transcripts/transcripts.h"
 #include "store/bucket.h"
@@ -310,6 +311,7 @@ static const struct service shared[] = {
     {"journals", FRONT, journals_start, .close = journals_stop},
     {"relays", FRONT, relays_start, .close = relays_stop},
     {"forwarding", FRONT, in_node_start, .close = in_node_stop},
+    {"stages", FRONT, stage_service_start, .stop = stage_service_stop},
     {"directory", CONFIG_ROLE_EDGE | CONFIG_ROLE_API, directory_start, .close = directory_stop},
     {"transcripts", CONFIG_ROLE_EDGE | CONFIG_ROLE_API, transcripts_start,
      .stop = transcripts_stop},

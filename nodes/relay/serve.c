@@ -20,6 +20,7 @@
 #include "nodes/site/moved.h"
 #include "nodes/upstream/cache/cache.h"
 #include "nodes/upstream/control.h"
+#include "nodes/upstream/forward/tunnel.h"
 #include "nodes/upstream/siblings.h"
 
 struct serve {
@@ -171,6 +172,11 @@ static int add_routes(struct serve *s, enum forward_scope scope, struct error *e
     const struct http_route own[] = {
         {.method = "GET", .path = "/api/relay/steer", .handler = on_steer, .data = s},
         {.method = "GET", .path = SITE_CLOCK_PATH, .handler = on_time, .data = s},
+        {.method = "GET",
+         .websocket = true,
+         .path = TUNNEL_STAGE_PATH,
+         .handler = on_get,
+         .data = s},
     };
     int rc = node_routes(s->node, own, sizeof(own) / sizeof(own[0]), err);
     for (size_t i = 0; rc == 0 && i < sizeof(methods) / sizeof(methods[0]); i++) {

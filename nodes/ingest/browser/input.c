@@ -1,20 +1,15 @@
 #include "nodes/ingest/browser/input.h"
 
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
-#include "net/http/view.h"
 #include "nodes/ingest/browser/connection.h"
 #include "nodes/ingest/browser/messages.h"
+#include "nodes/services/encoders/page_login.h"
+#include "nodes/services/encoders/page_socket.h"
 #include "nodes/services/encoders/publish_route.h"
 
 #define CONNECTIONS_MAX  2048
 #define PING_INTERVAL_MS 15000
-#define PEER_MAX         64
-/* A socket's note is one of these, and then the token of its cookie. */
-#define MARK_TRUSTED   't'
-#define MARK_UNTRUSTED 'u'
 
 struct browser_input {
     struct browser_owner owner;
@@ -32,10 +27,8 @@ static struct browser_connection *connection_of(struct ws_conn *socket)
 static int on_opened(void *data, struct ws_conn *socket, const char *protocol)
 {
     const struct browser_input *in = data;
-    const char *note = ws_note(socket);
-    struct pass cookie = {.is_untrusted_cookie = note[0] == MARK_UNTRUSTED};
+    const struct pass cookie = page_login_read_note(ws_note(socket));
     (void)protocol;
-    (void)snprintf(cookie.token, sizeof(cookie.token), "%s", note + 1);
     return browser_connection_open(&in->owner, socket, &cookie);
 }
 
@@ -79,59 +72,19 @@ static int open_server(struct browser_input *in)
 
 /* --- Requests --- */
 
-struct arrival {
-    struct ws_server *ws;
-    char peer[PEER_MAX], note[1 + ACCOUNT_SECRET_MAX];
-};
-
-static void on_stream(void *data, struct env_stream *stream, const uint8_t *head, size_t n)
-{
-    const struct arrival *a = data;
-    /* After a failure, the page connects again. */
-    (void)ws_server_adopt_noted(a->ws, stream, a->peer, a->note, head, n, NULL);
-}
-
-static void hand_over(const struct browser_input *in, struct http_exchange *ex)
-{
-    struct arrival a = {.ws = in->ws};
-    struct pass cookie = {0};
-    /* Browsers also send the cookie with the sockets of other sites. */
-    if (!http_is_from_own_page(ex) || !pass_of_request(in->owner.node, ex, &cookie) ||
-        !cookie.is_cookie) {
-        cookie.token[0] = '\0';
-    }
-    (void)snprintf(a.peer, sizeof(a.peer), "%s", http_peer(ex));
-    (void)snprintf(a.note, sizeof(a.note), "%c%s",
-                   cookie.is_untrusted_cookie ? MARK_UNTRUSTED : MARK_TRUSTED, cookie.token);
-    http_hand_over(ex, on_stream, &a);
-}
-
-static const char *request_error(struct http_exchange *ex)
-{
-    const char *channel = http_query(ex, "channel");
-    const char *offer = http_header(ex, "sec-websocket-protocol");
-    if (channel == NULL || !name_valid(channel)) {
-        return "the query needs channel=NAME";
-    }
-    if (offer == NULL || !ws_protocol_offered(offer, BROWSER_PROTOCOL)) {
-        return "this WebSocket needs the subprotocol " BROWSER_PROTOCOL;
-    }
-    return ws_handshake_error(http_header(ex, "upgrade"), http_header(ex, "sec-websocket-key"),
-                              http_header(ex, "sec-websocket-version"));
-}
-
 static void on_request(void *data, struct http_exchange *ex)
 {
     struct browser_input *in = data;
-    const char *wrong = request_error(ex);
-    if (wrong != NULL) {
-        http_respond_text(ex, 400, "%s", wrong);
-    } else if ((in->ws == NULL && open_server(in) != 0) ||
-               !ws_server_has_room(in->ws, http_peer(ex))) {
-        http_respond_text(ex, 503, "this node has no room for another broadcast");
-    } else {
-        hand_over(in, ex);
+    char note[PAGE_LOGIN_NOTE_SIZE];
+    if (!page_socket_check_request(ex, BROWSER_PROTOCOL)) {
+        return;
     }
+    if ((in->ws == NULL && open_server(in) != 0) || !ws_server_has_room(in->ws, http_peer(ex))) {
+        http_respond_text(ex, 503, "this node has no room for another broadcast");
+        return;
+    }
+    page_login_write_note(in->owner.node, ex, note);
+    page_socket_hand_over(in->ws, ex, note);
 }
 
 /* --- Start and stop --- */

@@ -194,17 +194,23 @@ bool home_forward_channel(const struct node *node, struct http_exchange *ex, con
     return true;
 }
 
-bool home_forward_preferring(const struct node *node, struct http_exchange *ex, const char *channel,
+void home_forward_channel_to(const struct node *node, struct http_exchange *ex, const char *channel,
                              uint32_t node_id)
 {
     char key[UPSTREAM_HOME_KEY_SIZE];
+    upstream_home_key(homes_partition(node->homes, channel), node_id, key);
+    pass(node, ex, key);
+}
+
+bool home_forward_preferring(const struct node *node, struct http_exchange *ex, const char *channel,
+                             uint32_t node_id)
+{
     const uint32_t partition = homes_partition(node->homes, channel);
     if (node_id == node->self->id || home_is_forwarded(node, ex) ||
         !home_is_at(node, node_id, partition)) {
         return home_forward_channel(node, ex, channel);
     }
-    upstream_home_key(partition, node_id, key);
-    pass(node, ex, key);
+    home_forward_channel_to(node, ex, channel, node_id);
     return true;
 }
 

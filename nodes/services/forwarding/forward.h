@@ -22,6 +22,9 @@ bool home_forward(const struct node *node, struct http_exchange *ex, uint32_t pa
 void home_forward_to_other(const struct node *node, struct http_exchange *ex, uint32_t partition);
 void home_forward_channel_to_other(const struct node *node, struct http_exchange *ex,
                                    const char *channel);
+/* The same, and the home with this node id is tried first. */
+void home_forward_channel_to(const struct node *node, struct http_exchange *ex, const char *channel,
+                             uint32_t node_id);
 /* Forwards it to another node with the role `ingest`, which need not be a home. */
 void home_forward_to_ingest(const struct node *node, struct http_exchange *ex);
 
