@@ -22,7 +22,7 @@ LABEL org.opencontainers.image.title="Weir" \
 USER 10001:10001
 VOLUME /var/lib/weir
 WORKDIR /var/lib/weir
-EXPOSE 8080/tcp 1935/tcp 1945/udp
+EXPOSE 8080/tcp 1935/tcp 1945/tcp 1945/udp
 HEALTHCHECK --interval=10s --timeout=10s --start-period=60s CMD ["weir", "health"]
 STOPSIGNAL SIGTERM
 ENTRYPOINT ["tini", "--", "weir-entrypoint"]

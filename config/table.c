@@ -92,7 +92,7 @@ const struct option_spec option_table[] = {
     {"listen.srt", OPTION_ADDRESS, AT(listen.srt), 0, 0, "",
      "Address to listen on for encoders with SRT (UDP), if it differs from cluster.node."},
     {"listen.whip", OPTION_ADDRESS, AT(listen.whip), 0, 0, "",
-     "Address to listen on for the media of WHIP (UDP), if it differs from cluster.node."},
+     "Address to listen on for the media of WHIP and stages, if it differs from cluster.node."},
     {"listen.kafka", OPTION_ADDRESS, AT(listen.kafka), 0, 0, "",
      "Address to listen on for Kafka's clients, if it differs from cluster.node."},
     {"listen.irc", OPTION_ADDRESS, AT(listen_irc), 0, 0, "",
@@ -384,7 +384,7 @@ const struct option_spec option_table[] = {
     {"speech.ca", OPTION_PATH, AT(speech_ca), 0, CONFIG_PATH_MAX - 1, "",
      "CA certificates used to verify the speech server (PEM). Empty: those of the system."},
     {"whip.public", OPTION_ADDRESS, AT(whip_public), 0, 0, "",
-     "UDP address at which WHIP encoders reach this node, if it differs from cluster.node. :PORT "
+     "Address at which WHIP encoders reach this node, if it differs from cluster.node. :PORT "
      "uses the site's host."},
     {"whip.tcp", OPTION_AUTO, AT(whip_tcp), 0, 0, "auto",
      "Also take WHIP and stages over TCP, on the number of the WHIP port. auto: unless that TCP "

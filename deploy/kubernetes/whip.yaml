@@ -1,5 +1,5 @@
-# A patch that switches WHIP on. Its UDP must reach one certain pod, which a Service can't do. So
-# each pod needs a machine of its own, with an address that encoders reach.
+# A patch that switches WHIP and stages on. Their packets must reach one certain pod, which a Service
+# can't do. So each pod needs a machine of its own, with an address that encoders reach.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -20,3 +20,4 @@ spec:
               value: $(HOST_IP):1945
           ports:
             - { name: whip, containerPort: 1945, hostPort: 1945, protocol: UDP }
+            - { name: whip-tcp, containerPort: 1945, hostPort: 1945, protocol: TCP }

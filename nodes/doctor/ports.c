@@ -7,7 +7,7 @@
 #include "clients/blocking/network.h"
 #include "config/records_only.h"
 #include "config/shard.h"
-#include "nodes/doctor/doctor.h"
+#include "nodes/doctor/whip_port.h"
 
 #define PORTS_MAX (NODE_ADDRESSES + 3 * SHARDS_MAX + 2)
 
@@ -140,11 +140,12 @@ static void check_free(struct ports *ports)
     if (free_ports.text[0] != '\0') {
         doctor_good(d, "free for %s: %s", d->config->node_name, free_ports.text);
     }
+    doctor_check_whip_tcp_free(d);
 }
 
 /* --- Other nodes, and a running one --- */
 
-/* UDP has no connection to try. */
+/* UDP has no connection to try. A reply of the WHIP port says nothing about packets from outside. */
 static void connect_all(struct ports *ports)
 {
     struct blocking_probe probes[PORTS_MAX];
@@ -198,6 +199,9 @@ static void check_reachable(struct ports *ports, const struct config_node *node,
         if (p->status != 0) {
             report_closed(d, node->name, p);
         }
+    }
+    if (node->whip.port != 0 && (!own || doctor_count_whip(d->config) > 0)) {
+        doctor_try_whip_port(d, node);
     }
 }
 

@@ -4,10 +4,13 @@
 #include <string.h>
 
 #include "base/address.h"
+#include "base/text/strbuf.h"
 #include "clients/cli/admin.h"
+#include "config/whip_tcp.h"
 #include "net/public_socket.h"
 #include "nodes/commands/setup/site_address.h"
 #include "nodes/doctor/request.h"
+#include "nodes/doctor/whip_port.h"
 
 /* Imagined encoders. The node only looks up its route to them. */
 #define FROM_OUTSIDE WHIP_REPORT_PATH "?peer=192.0.2.1"
@@ -42,6 +45,20 @@ static void report_private(const struct doctor *d, const char *address)
                   "WHIP encoders are sent to the private address %s", address);
 }
 
+static const char *protocols_of(const struct config *config)
+{
+    return config_whip_tcp_obstacle(config) == NULL ? "TCP and UDP" : "UDP";
+}
+
+static void try_tcp(const struct doctor *d, const json_t *candidate)
+{
+    struct config_address at = {.port = (uint16_t)admin_number(candidate, "port")};
+    if (json_is_true(json_object_get(candidate, "confirmed")) &&
+        str_copy(at.host, sizeof(at.host), admin_text(candidate, "host"))) {
+        doctor_try_whip_candidate(d, &at);
+    }
+}
+
 /* ffmpeg uses only the first candidate. Loopback may be a port that a container publishes. */
 static void check_report(const struct doctor *d, const json_t *report, bool is_public)
 {
@@ -67,8 +84,9 @@ static void check_report(const struct doctor *d, const json_t *report, bool is_p
             "WHIP encoders are sent to %s, but the node does not reach itself at %s",
             describe_all(candidates).text, describe(first).text);
     } else {
-        doctor_good(d, "WHIP encoders are sent to %s; open that UDP port in the firewall",
-                    describe_all(candidates).text);
+        doctor_good(d, "WHIP encoders are sent to %s; open that %s port in the firewall",
+                    describe_all(candidates).text, protocols_of(d->config));
+        try_tcp(d, first);
     }
 }
 
@@ -83,8 +101,8 @@ void doctor_check_whip(struct doctor *d)
         whip_public_address(config, has_site ? site.at.host : HOST_OF_REQUEST);
     if (strcmp(at.host, HOST_OF_REQUEST) == 0) {
         doctor_good(
-            d, "WHIP encoders are sent to the host of their URL; open UDP port %u in the firewall",
-            at.port);
+            d, "WHIP encoders are sent to the host of their URL; open %s port %u in the firewall",
+            protocols_of(config), at.port);
     } else if (doctor_find_node(config).state != DOCTOR_NODE_STOPPED &&
                doctor_get_internal(d, config_self(config), is_public ? FROM_OUTSIDE : FROM_LAN,
                                    &report) == 200) {

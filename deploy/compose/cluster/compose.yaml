@@ -72,7 +72,7 @@ services:
       AWS_SESSION_TOKEN:
       AWS_REGION:
       AWS_ENDPOINT_URL:
-    ports: ["8081:8080", "1935:1935", "1945:1945/udp"]
+    ports: ["8081:8080", "1935:1935", "1945:1945", "1945:1945/udp"]
     volumes:
       - n1:/var/lib/weir
       - secrets:/etc/weir/secrets:ro
@@ -84,7 +84,7 @@ services:
       WEIR_NODE_NAME: n2
       WEIR_TLS_CERT: /etc/weir/secrets/n2.pem
       WEIR_TLS_KEY: /etc/weir/secrets/n2.key
-    ports: ["8082:8080", "1936:1935", "1946:1945/udp"]
+    ports: ["8082:8080", "1936:1935", "1946:1945", "1946:1945/udp"]
     volumes:
       - n2:/var/lib/weir
       - secrets:/etc/weir/secrets:ro
@@ -96,7 +96,7 @@ services:
       WEIR_NODE_NAME: n3
       WEIR_TLS_CERT: /etc/weir/secrets/n3.pem
       WEIR_TLS_KEY: /etc/weir/secrets/n3.key
-    ports: ["8083:8080", "1937:1935", "1947:1945/udp"]
+    ports: ["8083:8080", "1937:1935", "1947:1945", "1947:1945/udp"]
     volumes:
       - n3:/var/lib/weir
       - secrets:/etc/weir/secrets:ro

@@ -10,13 +10,13 @@
 #include <sys/param.h>
 #include <sys/prctl.h>
 #include <sys/random.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
+#include "base/process.h"
 #include "media/input/stage/forwarder.h"
+#include "media/input/whip/confine.h"
 #include "media/input/whip/peer.h"
 #include "media/input/wire.h"
-#include "media/sandbox.h"
 #include "net/webrtc/probe_wire.h"
 
 #define OUTPUT_BYTES (1U << 20) /* more stays with its connection until the node has read this */
@@ -357,34 +357,6 @@ static int run(struct receiver *r)
     }
 }
 
-static bool has_listener(void)
-{
-    int listens = 0;
-    socklen_t len = sizeof(listens);
-    return getsockopt(PROCESS_LISTENER_FD, SOL_SOCKET, SO_ACCEPTCONN, &listens, &len) == 0 &&
-           listens != 0;
-}
-
-/* It can accept connections, but make none. */
-static int enter_sandbox(struct receiver *r, unsigned long memory_bytes, struct error *err)
-{
-    static const int allowed[] = {SYS_recvmmsg, SYS_sendmmsg,  SYS_sendmsg,
-                                  SYS_accept4,  SYS_epoll_ctl, SYS_epoll_pwait};
-    struct sandbox_options options = {.keep_fd = PROCESS_SOCKET_FD,
-                                      .memory_bytes = memory_bytes,
-                                      .allowed = allowed,
-                                      .n_allowed = sizeof(allowed) / sizeof(allowed[0])};
-    if (has_listener()) {
-        options.connections = sandbox_connections_max(CONNECTIONS_MAX);
-        r->port.tcp = connections_new(PROCESS_LISTENER_FD, options.connections);
-        if (r->port.tcp == NULL) {
-            return error_errno(err, "watch the TCP port");
-        }
-        options.keep_fd = MAX(PROCESS_LISTENER_FD, connections_fd(r->port.tcp));
-    }
-    return sandbox_enter_with(&options, err);
-}
-
 static int start(struct receiver *r, unsigned long memory_bytes, struct error *err)
 {
     (void)prctl(PR_SET_PDEATHSIG, SIGKILL); /* a restarted node needs the port */
@@ -402,7 +374,7 @@ static int start(struct receiver *r, unsigned long memory_bytes, struct error *e
         return error_set(err, WEIR_ENOMEM, "OpenSSL can't make a certificate for DTLS");
     }
     int rc = protection_load(err);
-    return rc < 0 ? rc : enter_sandbox(r, memory_bytes, err);
+    return rc < 0 ? rc : whip_confine(memory_bytes, &r->port.tcp, err);
 }
 
 int whip_receiver_main(unsigned long memory_bytes)

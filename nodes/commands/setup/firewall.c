@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "config/shard.h"
+#include "config/whip_tcp.h"
 #include "nodes/commands/setup/service.h"
 #include "nodes/commands/setup/unit.h"
 
@@ -94,6 +95,9 @@ static void tell(enum firewall firewall, const struct config *config)
         if (service_listens(config, i) && !is_private(listen, at) && !is_behind_proxy(config, at)) {
             tell_public(firewall, at, node_addresses[i].udp);
         }
+    }
+    if (config_whip_tcp_obstacle(config) == NULL) {
+        tell_public(firewall, &listen->whip, false);
     }
     tell_public(firewall, &config->listen_irc, false);
     tell_public(firewall, &config->listen_ircs, false);

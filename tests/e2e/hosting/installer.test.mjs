@@ -342,6 +342,7 @@ test('without systemd, a node runs as weir on port 80; ufw is explained', async 
     ip address add 10.0.0.1/32 dev lo`);
   const printed = await must('weir init --url http://10.0.0.1:80 --set log.shards=2');
   assert.match(printed, /ufw allow 80\/tcp\n[^]*1945\/udp\n[^]*from NETWORK to any port 8101\n/);
+  assert.match(printed, /ufw allow 1945\/tcp\n/);
   assert.doesNotMatch(printed, /allow 7101/);
   const status = await must('cat /proc/$(cat /var/lib/weir/lock)/status');
   assert.match(status, new RegExp(`^Uid:(\t${await must('id -u weir')}){4}$`, 'm'));

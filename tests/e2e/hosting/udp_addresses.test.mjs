@@ -131,7 +131,7 @@ describe('UDP addresses', () => {
     ];
     for (const [i, [host, bound]] of forms.entries()) {
       await restartOn(host);
-      assert.deepEqual(boundHosts(), [bound, bound, bound]);
+      assert.deepEqual(boundHosts(), [bound, bound, bound, bound]);
       await streams(t, `form${i}`, SECOND);
     }
   });

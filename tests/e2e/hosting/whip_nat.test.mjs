@@ -38,7 +38,7 @@ async function candidatesAt(host, headers = { 'X-Forwarded-For': '198.51.100.9' 
   const answer = await response.text();
   assert.equal(response.status, 201, answer);
   await fetch(new URL(response.headers.get('Location'), response.url), { method: 'DELETE' });
-  return [...answer.matchAll(/(\S+) 1945 typ host/g)].map(([, host]) => host);
+  return [...answer.matchAll(/udp \d+ (\S+) 1945 typ host/g)].map(([, host]) => host);
 }
 
 async function doctor(machine) {
@@ -128,6 +128,7 @@ describe('WHIP behind NAT', () => {
 
   it('Chromium streams over IPv6', async (t) => {
     drop(t, 'OUTPUT -p udp');
+    drop(t, 'OUTPUT -p tcp --dport 1945');
     assert.equal(await streamsFromChromium('over6', `[${first.address6}]`), first.address6);
   });
 
@@ -138,6 +139,7 @@ describe('WHIP behind NAT', () => {
   it('Chromium streams through NAT that does not return packets to their sender', async (t) => {
     machines.resolve({ [NAME]: [outer(first), outer(second)] });
     drop(t, 'OUTPUT -p udp -m conntrack ! --ctstate DNAT');
+    drop(t, 'OUTPUT -p tcp --dport 1945');
     drop(t, `FORWARD -p udp -s ${second.address} -d ${second.address}`);
     assert.match(await doctor(second), /warning.*does not reach itself at 203\.0\.113\.2:1945/i);
     assert.deepEqual(await candidatesAt(outer(second)), [outer(second), second.address]);

@@ -11,7 +11,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static const struct sdp_local local = {
-        "ufrag", "password", {{"::1", 1945}, {"127.0.0.1", 1}}, 2};
+        "ufrag", "password", {{"::1", 1945}, {"127.0.0.1", 1}}, 2, true};
     struct sdp_offer offer;
     struct bytes answer;
     const struct ufrags own = ufrags_of(data, size);

@@ -43,7 +43,9 @@ export function postOffer(url, token, body, headers = {}) {
 }
 
 function through(line, answer) {
-  return line ? answer.replace(/\S+ \d+ typ host/g, `127.0.0.1 ${line.port} typ host`) : answer;
+  if (!line) return answer;
+  const overUdp = answer.replace(/^a=candidate:\S+ 1 tcp .*\r\n/gm, '');
+  return overUdp.replace(/\S+ \d+ typ host/g, `127.0.0.1 ${line.port} typ host`);
 }
 
 function addTrack(peer, kind, reports) {
