@@ -1,9 +1,9 @@
-// Decides whether a pair sends video. Each pair has its own congestion controller, which never stops
-// its video, so on a thin line three of them would crowd out the audio.
+// Decides whether a pair sends video. Each pair has its own congestion controller, which never
+// stops its video, so on a thin line three of them would crowd out the audio.
 //
-// A pair judges only its own path. A thin uplink shows on all of a page's pairs, and a thin downlink
-// on all pairs towards that page, so nobody else loses anything. Small videos stop sooner and return
-// later than a mixer's, which leaves the rest of the line to the broadcast.
+// A pair judges only its own path. A thin uplink shows on all of a page's pairs, and a thin
+// downlink on all pairs towards that page, so nobody else loses anything. Small videos stop sooner
+// and return later than a mixer's, which leaves the rest of the line to the broadcast.
 
 export type VideoSize = 'full' | 'small';
 
@@ -19,12 +19,14 @@ export interface PathReport {
 export const REPORT_MS = 500;
 
 const RULES = {
-  small: { patienceMs: 1000, pauseMs: 20_000, neededBps: 130_000 },
+  small: { patienceMs: 1500, pauseMs: 20_000, neededBps: 130_000 },
   full: { patienceMs: 5000, pauseMs: 8000, neededBps: 0 },
 };
 const PAUSE_MAX_MS = 160_000;
 /** Video that has flowed this long has shown that the line has changed. */
 const PROVEN_MS = 30_000;
+/** With such an estimate, a long round trip comes from a busy computer, not from the line. */
+const AMPLE_BPS = 250_000;
 const QUEUE_MAX_MS = 250;
 /** A radio link loses a few percent at any bitrate. */
 const LOSS_MAX = 0.15;
@@ -61,9 +63,10 @@ export class Budget {
   }
 
   private isCongested(report: PathReport, neededBps: number): boolean {
-    const { roundTripMs = 0, loss = 0, availableBps = Infinity } = report;
-    const queueMs = roundTripMs - this.shortestTripMs;
-    return queueMs > QUEUE_MAX_MS || loss > LOSS_MAX || availableBps < neededBps;
+    const { roundTripMs = 0, loss = 0, availableBps } = report;
+    if (availableBps !== undefined && availableBps >= AMPLE_BPS) return false;
+    if (availableBps !== undefined && availableBps < neededBps) return true;
+    return roundTripMs - this.shortestTripMs > QUEUE_MAX_MS || loss > LOSS_MAX;
   }
 }
 

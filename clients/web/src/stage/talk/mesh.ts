@@ -67,10 +67,11 @@ export class Mesh {
   private reconcilePeers(stage: StageState): void {
     const before = this.peers.peek();
     const peers = new Map<number, Peer>();
-    for (const { id, state } of stage.people) {
+    for (const { id, state, camera } of stage.people) {
       if (id === stage.you || state === 'waiting') continue;
       const peer = before.get(id) ?? new Peer();
       peer.setAudible(hears(stage, id));
+      peer.hasCamera = camera;
       peers.set(id, peer);
     }
     for (const [id, peer] of before) {

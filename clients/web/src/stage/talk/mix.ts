@@ -10,15 +10,13 @@ function memberOf(talk: Talk, person: Person): Member {
   const { id, name } = person;
   if (id === talk.self.value?.id) return { id, name, isLocal: true };
   const peer = talk.peers.value.get(id);
-  // The room does not know the camera of a person who is away, whose last frame stays.
-  const isCameraOff = person.connected && !person.camera && peer?.link.value === 'connected';
   return {
     id,
     name,
     isLocal: false,
     stream: peer?.stream.value,
     isAudible: !person.muted,
-    showsVideo: !!peer?.hasVideo.value && !isCameraOff,
+    showsVideo: !!peer?.hasVideo.value,
   };
 }
 

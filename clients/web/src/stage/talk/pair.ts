@@ -1,5 +1,5 @@
-// One RTCPeerConnection with another page, through the node. It is negotiated once. After a failure,
-// the room replaces the whole pair.
+// One RTCPeerConnection with another page, through the node. It is negotiated once. After a
+// failure, the room replaces the whole pair.
 import { Budget, REPORT_MS, encodingFor, type PathReport, type VideoSize } from './budget';
 import { credentialsOf, forPeer, fromPeer, type Path } from './descriptions';
 import { SOURCE_ID, type PairState, type StageState, type ToNode } from './messages';
@@ -183,7 +183,7 @@ export class Pair {
     await this.limitVideo();
   }
 
-  /** It runs with each report, because a camera that is turned changes its size without an event. */
+  /** It runs with each report, because a track changes its size without an event. */
   private async limitVideo(): Promise<void> {
     if (this.direction === 'recvonly') return;
     const { sender } = this.connection.getTransceivers()[1];

@@ -16,6 +16,8 @@ export class Peer {
   readonly hasVideo = signal(false);
   /** The browser plays audio only after a click. */
   isBlocked = false;
+  /** As the room says. A camera that is switched off still sends black frames. */
+  hasCamera = false;
   /**
    * Chromium cancels echo only for remote audio that an element plays, and passes it to an
    * AudioContext only meanwhile. So the element also plays while it is muted.
@@ -36,7 +38,7 @@ export class Peer {
       }
       this.link.value = 'connected';
       this.level.value = this.player.muted ? 0 : levelOf(pair.amplitude);
-      this.hasVideo.value = pair.receivesVideo ?? this.hasVideo.peek();
+      this.hasVideo.value = this.hasCamera && (pair.receivesVideo ?? this.hasVideo.peek());
       if (!pair.stream || pair.stream === this.stream.peek()) return;
       this.stream.value = pair.stream;
       this.player.srcObject = new MediaStream(pair.stream.getAudioTracks());
