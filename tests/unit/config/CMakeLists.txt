@@ -19,3 +19,4 @@ weir_test(site_move SOURCES test_site_move.c DEPS config/move config proto base 
 weir_fuzz(site_move SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/text/site_move.c
   DEPS config/move config proto base)
 weir_test(config_speech SOURCES test_speech.c DEPS config base)
+weir_test(config_stage SOURCES test_stage.c DEPS config base)

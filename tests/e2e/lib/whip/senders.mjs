@@ -197,12 +197,13 @@ async function offerInPage({ url, token, width, height }) {
   return { offer: peer.localDescription.sdp, answer: await answer.text() };
 }
 
-/** Sends from an open page of any origin. */
-export async function sendFromPage(page, url, token, { line, width = 320, height = 180 } = {}) {
+/** Sends from an open page of any origin. With `onlyTcp`, it gets no UDP candidate. */
+export async function sendFromPage(page, url, token, options = {}) {
+  const { line, onlyTcp, width = 320, height = 180 } = options;
   const { offer, answer } = await page.evaluate(offerInPage, { url, token, width, height });
   await page.evaluate(
     (sdp) => window.whip.peer.setRemoteDescription({ type: 'answer', sdp }),
-    through(line, answer),
+    onlyTcp ? answer.replace(/^a=candidate:\S+ 1 udp .*\r\n/gm, '') : through(line, answer),
   );
   const allStats = () =>
     page.evaluate(async () => [...(await window.whip.peer.getStats()).values()]);

@@ -22,3 +22,10 @@ weir_fuzz(whip_h264 SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/whip/h264.c
   DEPS media/input media net proto base)
 weir_test(input_messages SOURCES test_messages.c ../media_golden.c
   DEPS media/input media proto base)
+weir_test(ice_tcp SOURCES test_ice_tcp.c DEPS media/input media net proto base
+  LIBS -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc)
+weir_fuzz(ice_framing SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/whip/framing.c DEPS net base)
+weir_test(stage_forwarder SOURCES stage/test_forwarder.c DEPS media/input media net proto base
+  LIBS -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc)
+weir_fuzz(stage_packets SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/whip/stage.c
+  DEPS media/input media net proto base)
