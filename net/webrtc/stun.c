@@ -2,6 +2,7 @@
 
 #include <assert.h>
 #include <openssl/crypto.h>
+#include <openssl/rand.h>
 #include <string.h>
 #include <zlib.h>
 
@@ -162,6 +163,11 @@ size_t stun_respond(const struct stun_message *request, const struct datagram_pa
     begin(ret_response, BINDING_SUCCESS, request->data + ID_AT);
     add_address(ret_response, from);
     return finish(ret_response, password);
+}
+
+bool stun_make_id(uint8_t ret_id[STUN_ID_SIZE])
+{
+    return RAND_bytes(ret_id, STUN_ID_SIZE) == 1;
 }
 
 size_t stun_check_size(size_t username_len)

@@ -26,6 +26,8 @@ bool stun_is_authentic(const struct stun_message *request, const char *ufrag, co
 size_t stun_respond(const struct stun_message *request, const struct datagram_path *from,
                     const char *password, uint8_t ret_response[STUN_RESPONSE_MAX]);
 
+/* Not pure: the id is unpredictable. False: OpenSSL has no randomness. */
+bool stun_make_id(uint8_t ret_id[STUN_ID_SIZE]);
 /* A request of a controlled agent. Returns its length, which is stun_check_size; 0: out of memory. */
 size_t stun_check(const uint8_t id[STUN_ID_SIZE], const char *username, const char *password,
                   uint8_t ret_request[STUN_CHECK_MAX]);

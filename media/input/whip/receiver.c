@@ -9,7 +9,6 @@
 #include <string.h>
 #include <sys/param.h>
 #include <sys/prctl.h>
-#include <sys/random.h>
 #include <unistd.h>
 
 #include "base/process.h"
@@ -229,7 +228,7 @@ static void on_keep(void *data, const struct datagram_path *path, int64_t until_
 static bool make_id(void *data, uint8_t ret_id[STUN_ID_SIZE])
 {
     (void)data;
-    return getrandom(ret_id, STUN_ID_SIZE, 0) == STUN_ID_SIZE;
+    return stun_make_id(ret_id);
 }
 
 /* --- To the node --- */

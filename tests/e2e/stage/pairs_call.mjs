@@ -54,7 +54,11 @@ export async function callPairs(node, { room, version, pairs }) {
     ...field(5, field(1, '127.0.0.1:1')),
   ]);
   const headers = { 'x-weir-secret': node.cluster.secret };
-  const response = await node.fetch('/internal/calls/stage_pairs', { method: 'PUT', headers, body });
+  const response = await node.fetch('/internal/calls/stage_pairs', {
+    method: 'PUT',
+    headers,
+    body,
+  });
   assert.equal(response.status, 200);
   const reply = decode(Buffer.from(await response.arrayBuffer()));
   const candidates = decode(reply[1][0])[1] ?? [];
