@@ -92,10 +92,15 @@ static void on_displaced(struct share_slot *slot)
     end_pairs(container_of(slot, struct room, slot));
 }
 
-static bool take_slot(struct room *room, const Weir__StagePairsRequest *request)
+/* A room without pairs takes no slot, but must not choose a node that would refuse them. */
+static bool has_slot_for(struct room *room, const Weir__StagePairsRequest *request)
 {
     struct stage_forwarding *f = room->all;
-    if (share_is_held(&room->slot) || shares_take(&f->slots, &room->slot, request->account)) {
+    if (share_is_held(&room->slot)) {
+        return true;
+    }
+    if (request->n_pairs > 0 ? shares_take(&f->slots, &room->slot, request->account)
+                             : shares_have_room(&f->slots, request->account)) {
         return true;
     }
     if (log_throttle_pass(&f->complaints, env_now_ns(f->whip->node->env), COMPLAIN_NS)) {
@@ -174,9 +179,9 @@ static bool apply(struct room *room, const Weir__StagePairsRequest *request,
     env_timer_start(&room->lease, STAGE_LEASE_US, on_lease_over);
     if (pairs->n == 0) {
         end_pairs(room);
-        return true;
+        return request->ends || has_slot_for(room, request);
     }
-    return take_slot(room, request) && send_pairs(room, pairs);
+    return has_slot_for(room, request) && send_pairs(room, pairs);
 }
 
 static bool can_forward(const struct stage_forwarding *f)

@@ -238,7 +238,9 @@ static void full_node__is_shared_among_accounts(void **state)
     assert_int_equal(call(SLOTS, "ann"), WEIR_EBUSY);
     assert_int_equal(gauge("weir_stage_forwarded_stages"), SLOTS);
     t.request.n_pairs = 0;
-    assert_int_equal(call(SLOTS + 3, "ann"), 0);
+    assert_int_equal(call(SLOTS + 3, "ann"), WEIR_EBUSY);
+    assert_int_equal(call(SLOTS + 3, "cat"), 0);
+    assert_int_equal(t.of_stage[1].n + t.of_stage[2].n + t.of_stage[SLOTS + 2].n, SLOTS);
 }
 
 static void stopping_node__sends_its_rooms_away(void **state)
