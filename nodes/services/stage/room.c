@@ -8,11 +8,13 @@
 #include "base/logging.h"
 #include "base/metrics.h"
 #include "base/timing/timing.h"
+#include "nodes/runtime/channel_owner.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/services/relays/relays.h"
 #include "nodes/services/stage/ice_servers.h"
 #include "nodes/services/stage/routing.h"
 #include "nodes/services/stage/state.h"
+#include "nodes/site/channel_look.h"
 #include "nodes/site/stage/right.h"
 #include "nodes/site/stage/upkeep.h"
 
@@ -38,7 +40,7 @@ struct stage_room {
     uint64_t confirmed_ns; /* when the views were last known to be current */
 
     struct roster roster;
-    bool is_recorded;
+    struct stage_facts facts;
     bool has_news;              /* for the next tick, which limits the traffic that a page causes */
     uint64_t published_version; /* of the roster */
 
@@ -57,8 +59,8 @@ static struct stage_participant *participant_of(struct roster_member *member)
 static void tell(struct stage_room *room, struct stage_participant *p)
 {
     json_t *servers = stage_ice_servers(room->node->config, env_wall_ms(room->node->env));
-    stage_outlet_send_state(
-        &p->outlet, stage_state_json(&room->roster, &p->member, room->is_recorded, servers));
+    stage_outlet_send_state(&p->outlet,
+                            stage_state_json(&room->roster, &p->member, &room->facts, servers));
     json_decref(servers);
 }
 
@@ -219,6 +221,18 @@ static int read_stage(const struct node *node, const char *channel, struct stage
     return rc;
 }
 
+static struct stage_facts facts_of(const struct node *node, const struct stage *stage)
+{
+    struct stage_facts facts = {.is_recorded = stage_is_recorded(node, stage)};
+    const struct channel_owner owner = channel_owner_of(node, stage->channel);
+    struct shown_name shown;
+    const bool has_shown_name = channel_shown_name(node->views, stage->channel, shown.text) == 0 ||
+                                shown_name_of(node->views, owner.name, &shown);
+    (void)snprintf(facts.host_name, sizeof(facts.host_name), "%s",
+                   has_shown_name ? shown.text : stage->channel);
+    return facts;
+}
+
 static void follow(struct stage_room *room, const struct stage *stage)
 {
     LIST_FOREACH_SAFE(it, next, &room->roster.members)
@@ -235,9 +249,10 @@ static void follow(struct stage_room *room, const struct stage *stage)
     if (memcmp(stage, &room->roster.stage, sizeof(*stage)) != 0) {
         roster_set_stage(&room->roster, stage);
     }
-    const bool is_recorded = stage_is_recorded(room->node, stage);
-    room->has_news |= is_recorded != room->is_recorded;
-    room->is_recorded = is_recorded;
+    const struct stage_facts facts = facts_of(room->node, stage);
+    room->has_news |= facts.is_recorded != room->facts.is_recorded ||
+                      strcmp(facts.host_name, room->facts.host_name) != 0;
+    room->facts = facts;
 }
 
 /* Without pairs, a late removal does no harm. So an idle source causes no confirmations. */

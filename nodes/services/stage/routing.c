@@ -31,7 +31,9 @@ struct stage_routing {
 
     uint64_t room;      /* its name at the forwarders; 0: no member needs one */
     uint32_t forwarder; /* the node that has the pairs, or NO_NODE */
-    uint64_t replied_ns;
+    uint64_t process;   /* of that node, which knows the paths of the browsers */
+    uint32_t working;   /* the last node that has accepted the whole state, or NO_NODE */
+    uint64_t worked_ns;
     uint32_t failed[FAILED_MAX]; /* the nodes that this round has tried */
     unsigned n_failed;
     bool is_lacking; /* it has logged that no node takes the room */
@@ -40,6 +42,7 @@ struct stage_routing {
     struct call *call;
     uint32_t asked;
     uint64_t version;
+    bool has_pairs;
     uint64_t pages[ROSTER_ACTIVE_MAX]; /* their serials */
     unsigned n_pages;
 };
@@ -131,6 +134,7 @@ static bool ask(struct stage_routing *s, uint32_t node_id)
     if (node_id == s->forwarder) {
         put_pairs(s->roster, &q);
     }
+    s->has_pairs = q.message.n_pairs > 0;
     put_pages(s, &q);
     return to != NULL && call_node(s->node, to, &q.message.base, on_reply, s, &s->call) == 0;
 }
@@ -171,7 +175,8 @@ static void set_all_routes(struct stage_routing *s, const struct roster_routes *
 
 static void give_up(struct stage_routing *s)
 {
-    if (s->forwarder != NO_NODE && env_now_ns(s->node->env) - s->replied_ns < PATIENCE_NS) {
+    const bool has_worked = s->forwarder != NO_NODE && s->forwarder == s->working;
+    if (has_worked && env_now_ns(s->node->env) - s->worked_ns < PATIENCE_NS) {
         return;
     }
     if (!s->is_lacking) {
@@ -206,17 +211,27 @@ static void on_timer(struct env_timer *timer)
 
 /* --- Replies --- */
 
-static void take_forwarder(struct stage_routing *s)
+static void take_forwarder(struct stage_routing *s, uint64_t process)
 {
-    if (s->forwarder != NO_NODE) {
-        const struct config_node *to = node_with_id(s->node, s->asked);
+    set_all_routes(s, &(struct roster_routes){0});
+    if (s->forwarder != s->asked) {
+        leave_node(s, s->forwarder);
+    }
+    s->forwarder = s->asked;
+    s->process = process;
+}
+
+static void note_success(struct stage_routing *s)
+{
+    if (s->working != NO_NODE && s->working != s->forwarder) {
+        const struct config_node *to = node_with_id(s->node, s->forwarder);
         log_info("stage_forwarder_changed", "channel=%s node=%s", s->roster->stage.channel,
                  to != NULL ? to->name : "");
         metric_add(changes, 1);
     }
-    set_all_routes(s, &(struct roster_routes){0});
-    leave_node(s, s->forwarder);
-    s->forwarder = s->asked;
+    s->working = s->forwarder;
+    s->worked_ns = env_now_ns(s->node->env);
+    s->n_failed = 0;
     s->is_lacking = false;
 }
 
@@ -264,12 +279,16 @@ static void on_reply(void *data, int rc, const void *reply)
         ask_next(s);
         return;
     }
-    if (s->asked != s->forwarder) {
-        take_forwarder(s);
+    if (s->asked != s->forwarder || message->process != s->process) {
+        take_forwarder(s, message->process);
     }
-    s->n_failed = 0;
-    s->replied_ns = env_now_ns(s->node->env);
-    env_timer_start(&s->timer, take_routes(s, message) ? REPEAT_US : PENDING_US, on_timer);
+    const bool is_complete = take_routes(s, message);
+    if (!s->has_pairs && s->roster->n_pairs > 0) {
+        ask_next(s); /* a full node refuses only a call with pairs */
+        return;
+    }
+    note_success(s);
+    env_timer_start(&s->timer, is_complete ? REPEAT_US : PENDING_US, on_timer);
     stage_routing_follow(s);
     s->changed(s->data);
 }
@@ -296,7 +315,7 @@ static void rest(struct stage_routing *s)
     env_timer_stop(&s->timer);
     leave_node(s, s->forwarder);
     s->room = 0;
-    s->forwarder = NO_NODE;
+    s->forwarder = s->working = NO_NODE;
     s->n_failed = 0;
 }
 

@@ -44,12 +44,13 @@ static json_t *person_json(const struct roster *r, const struct speaker *person,
                        JSON_FLAG("mixes", status.mixes && may_mix));
 }
 
-static json_t *people_json(const struct roster *r, const struct roster_member *reader)
+static json_t *people_json(const struct roster *r, const struct roster_member *reader,
+                           const char *host_name)
 {
     static const struct speaker host = {.id = STAGE_HOST, .state = SPEAKER_ON_AIR};
     json_t *people = json_array();
     if (sees(r, reader, &host)) {
-        people = json_with_element(people, person_json(r, &host, r->stage.channel));
+        people = json_with_element(people, person_json(r, &host, host_name));
     }
     for (unsigned i = 0; i < r->stage.n_speakers; i++) {
         const struct speaker *speaker = &r->stage.speakers[i];
@@ -107,15 +108,16 @@ static json_t *candidates_json(const struct roster_routes *routes)
 }
 
 json_t *stage_state_json(const struct roster *r, const struct roster_member *reader,
-                         bool is_recorded, json_t *ice_servers)
+                         const struct stage_facts *facts, json_t *ice_servers)
 {
     const bool is_active = roster_is_active(r, reader);
     return JSON_OBJECT(
         JSON_TEXT("type", "stage"), JSON_INT("you", id_of(reader)),
         JSON_TEXT("layout", stage_layout_names[r->stage.layout]),
         JSON_INT("featured", is_active ? r->stage.featured : STAGE_HOST),
-        JSON_FLAG("recorded", is_recorded), JSON_TAKE("channels", channels_json(&r->stage)),
-        JSON_TAKE("people", people_json(r, reader)), JSON_TAKE("pairs", pairs_json(r, reader)),
+        JSON_FLAG("recorded", facts->is_recorded), JSON_TAKE("channels", channels_json(&r->stage)),
+        JSON_TAKE("people", people_json(r, reader, facts->host_name)),
+        JSON_TAKE("pairs", pairs_json(r, reader)),
         JSON_TAKE("candidates", candidates_json(&reader->routes)),
         JSON_TAKE("ice_servers", is_active ? json_incref(ice_servers) : json_array()),
         JSON_TEXT_OR_NULL("problem", reader->routes.has_failed ? "no_forwarder" : NULL));

@@ -34,6 +34,16 @@ weir_test(speech_queue SOURCES services/test_speech_queue.c
   PKGS libuv LIBS -Wl,--wrap=call_serve,--wrap=call_reply,--wrap=await_fanout)
 weir_fuzz(speech_response SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/text/speech_response.c
   DEPS nodes/shared store media views net clients/log proto log config base)
+weir_test(stage_roster SOURCES services/stage/test_roster.c
+  DEPS nodes/shared store media views net clients/log proto log config base PKGS jansson)
+weir_test(stage_messages SOURCES services/stage/test_messages.c
+  DEPS nodes/shared store media views net clients/log proto log config base PKGS jansson)
+weir_test(stage_routing SOURCES services/stage/test_routing.c
+  DEPS nodes/shared store media views net clients/log proto log config base
+  LIBS virtual_env -Wl,--wrap=call_node,--wrap=call_cancel,--wrap=node_with_id,--wrap=whip_nodes
+  -Wl,--wrap=channel_owner_of)
+weir_fuzz(stage_messages SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/inputs/stage_messages.c
+  DEPS nodes/shared store media views net clients/log proto log config base)
 weir_test(children SOURCES runtime/test_children.c LIBS virtual_env ${fake_process}
   DEPS nodes/shared media/input media proto base)
 weir_test(disk_forecast SOURCES runtime/test_disk_forecast.c
