@@ -28,7 +28,7 @@ extern const struct endpoint api_alert_design[], api_alert_files[];
 extern const struct endpoint api_automatic_captions[];
 extern const struct endpoint api_sitemap[];
 extern const struct endpoint api_stage[], api_stage_appearances[], api_stage_joining[],
-    api_stage_links[], api_stage_speakers[];
+    api_stage_links[], api_stage_shown[], api_stage_speakers[];
 
 const struct endpoint *const api_routes[] = {
     api_site,
@@ -117,6 +117,7 @@ const struct endpoint *const api_routes[] = {
     api_stage_joining,
     api_stage_speakers,
     api_stage_appearances,
+    api_stage_shown,
     api_bans,
     api_chat_send,
     api_chatters,

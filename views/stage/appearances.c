@@ -1,5 +1,6 @@
 #include "views/stage/appearances.h"
 
+#include <limits.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -8,11 +9,15 @@
 
 /* --- Reading --- */
 
-struct search {
+#define WALK_ENDED INT_MAX
+
+struct walk {
     struct appearance_key before;
-    uint32_t speaker; /* STAGE_HOST: any */
-    unsigned left;    /* entries to read */
-    struct appearance *found;
+    bool is_closed; /* the stage */
+    int64_t closes_ms;
+    unsigned left;
+    appearance_cb cb;
+    void *data;
 };
 
 static int take(const struct stored_key *kv, struct appearance_key key, struct appearance *ret)
@@ -34,7 +39,7 @@ static int take(const struct stored_key *kv, struct appearance_key key, struct a
         }
         text_copy(ret->channels[ret->n_channels], NAME_LEN_MAX + 1, m->channels[ret->n_channels]);
     }
-    return 1;
+    return 0;
 }
 
 static bool is_before(struct appearance_key a, struct appearance_key b)
@@ -42,74 +47,92 @@ static bool is_before(struct appearance_key a, struct appearance_key b)
     return a.start_ms < b.start_ms || (a.start_ms == b.start_ms && a.speaker < b.speaker);
 }
 
-static int take_if_wanted(void *data, const struct stored_key *kv)
+static int visit(void *data, const struct stored_key *kv)
 {
-    struct search *search = data;
+    struct walk *walk = data;
+    struct appearance a;
     const struct appearance_key key = {stored_number(kv, "start_ms"),
                                        (uint32_t)stored_number(kv, "speaker")};
-    if (search->left-- == 0) {
-        return WEIR_ENOTFOUND;
-    }
-    if (!is_before(key, search->before) ||
-        (search->speaker != STAGE_HOST && search->speaker != key.speaker)) {
+    if (!is_before(key, walk->before)) {
         return 0;
     }
-    return take(kv, key, search->found);
-}
-
-static int search_in(struct fold_txn *txn, const char *channel, struct search *search,
-                     int64_t now_ms)
-{
-    const Weir__StoredStage *stage = NULL;
-    const struct view_range range = {
-        .prefix = KEY(stage_appearances, channel),
-        .from = KEY(stage_appearances, channel, search->before.start_ms, search->before.speaker),
-        .reverse = true};
-    int rc = view_scan_range(txn, range, take_if_wanted, search);
-    if (rc <= 0) {
-        return rc == 0 ? WEIR_ENOTFOUND : rc;
+    if (walk->left-- == 0) {
+        return WALK_ENDED;
     }
-    rc = view_get(txn, KEY(stage_states, channel), &stage);
+    int rc = take(kv, key, &a);
+    if (rc != 0) {
+        return rc;
+    }
     /* No record has ended it, if its stage was abandoned. */
-    if (rc == 0 && search->found->end_ms == 0 && stage->closes_ms <= now_ms) {
-        search->found->end_ms = MAX(stage->closes_ms, search->found->key.start_ms);
+    if (a.end_ms == 0 && walk->is_closed) {
+        a.end_ms = MAX(walk->closes_ms, key.start_ms);
     }
-    return rc;
+    return walk->cb(walk->data, &a);
 }
 
-static int find(struct views *views, const char *channel, struct search search, int64_t now_ms,
-                struct appearance *ret_appearance)
+int appearances_before(struct views *views, const char *channel, struct appearance_key key,
+                       int64_t now_ms, appearance_cb cb, void *data)
 {
     struct fold_txn *txn = NULL;
-    struct appearance found = {0};
+    const Weir__StoredStage *stage = NULL;
     int rc = stage_read_begin(views, channel, &txn);
     if (rc != 0) {
         return rc;
     }
-    search.left = APPEARANCE_SEARCH_MAX;
-    search.found = &found;
-    rc = search_in(txn, channel, &search, now_ms);
-    views_read_end(txn);
+    rc = view_get(txn, KEY(stage_states, channel), &stage);
     if (rc == 0) {
-        *ret_appearance = found;
+        struct walk walk = {.before = key,
+                            .is_closed = stage->closes_ms <= now_ms,
+                            .closes_ms = stage->closes_ms,
+                            .left = APPEARANCE_WALK_MAX,
+                            .cb = cb,
+                            .data = data};
+        const struct view_range range = {
+            .prefix = KEY(stage_appearances, channel),
+            .from = KEY(stage_appearances, channel, key.start_ms, key.speaker),
+            .reverse = true};
+        rc = view_scan_range(txn, range, visit, &walk);
     }
-    return rc;
+    views_read_end(txn);
+    return rc == WALK_ENDED ? 0 : rc;
+}
+
+struct search {
+    const uint32_t *speaker; /* NULL: any */
+    struct appearance *found;
+};
+
+static int take_if_wanted(void *data, const struct appearance *a)
+{
+    const struct search *search = data;
+    if (search->speaker != NULL && *search->speaker != a->key.speaker) {
+        return 0;
+    }
+    *search->found = *a;
+    return 1;
+}
+
+static int find(struct views *views, const char *channel, struct appearance_key key, int64_t now_ms,
+                struct search search)
+{
+    int rc = appearances_before(views, channel, key, now_ms, take_if_wanted, &search);
+    if (rc < 0) {
+        return rc;
+    }
+    return rc == 1 ? 0 : WEIR_ENOTFOUND;
 }
 
 int appearance_before(struct views *views, const char *channel, struct appearance_key key,
                       int64_t now_ms, struct appearance *ret_appearance)
 {
-    return find(views, channel, (struct search){.before = key}, now_ms, ret_appearance);
+    return find(views, channel, key, now_ms, (struct search){NULL, ret_appearance});
 }
 
 int appearance_of_speaker(struct views *views, const char *channel, uint32_t speaker,
                           int64_t now_ms, struct appearance *ret_appearance)
 {
-    const struct search search = {.before.start_ms = INT64_MAX, .speaker = speaker};
-    if (speaker == STAGE_HOST) {
-        return WEIR_ENOTFOUND;
-    }
-    return find(views, channel, search, now_ms, ret_appearance);
+    const struct appearance_key newest = {.start_ms = INT64_MAX};
+    return find(views, channel, newest, now_ms, (struct search){&speaker, ret_appearance});
 }
 
 /* --- The fold --- */

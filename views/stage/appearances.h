@@ -23,11 +23,16 @@ struct appearance {
     char channels[APPEARANCE_CHANNELS_MAX][NAME_LEN_MAX + 1];
 };
 
-/* The newest one before this key. WEIR_ENOTFOUND: there is none. */
+/* Those before this key, newest first, and at most APPEARANCE_WALK_MAX. A non-zero result of cb
+ * ends the walk and is returned. */
+#define APPEARANCE_WALK_MAX 1000
+typedef int (*appearance_cb)(void *data, const struct appearance *appearance);
+int appearances_before(struct views *views, const char *channel, struct appearance_key key,
+                       int64_t now_ms, appearance_cb cb, void *data);
+/* The first one of such a walk. WEIR_ENOTFOUND: there is none. */
 int appearance_before(struct views *views, const char *channel, struct appearance_key key,
                       int64_t now_ms, struct appearance *ret_appearance);
-/* The speaker's newest one, among the channel's last APPEARANCE_SEARCH_MAX. WEIR_ENOTFOUND. */
-#define APPEARANCE_SEARCH_MAX 1000
+/* The speaker's first one, in a walk from the newest. WEIR_ENOTFOUND. */
 int appearance_of_speaker(struct views *views, const char *channel, uint32_t speaker,
                           int64_t now_ms, struct appearance *ret_appearance);
 

@@ -9,12 +9,12 @@
 #include "nodes/api/list.h"
 #include "nodes/api/staff/report_store.h"
 #include "nodes/api/staff/staff.h"
+#include "nodes/api/stage/shown.h"
 #include "nodes/api/webhooks/webhooks.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/site/audience/right.h"
 #include "proto/chat.pb-c.h"
 #include "views/recording/recording.h"
-#include "views/stage/appearances.h"
 
 #define SLICE_RECORDS 32
 #define REASONS_MAX   20   /* different ones of a report */
@@ -125,22 +125,11 @@ static bool require_reader(struct api_request *req)
     return false;
 }
 
-/* Only those who were on air can be named, because the reporter's export shows the account. */
 static void read_speaker(struct api_request *req, struct report *r)
 {
     struct appearance appearance;
-    struct account_audience audience;
-    if (!api_require_rules(req, VIEW_LIFECYCLE, r->channel, STAGE_RULES) ||
-        !api_catch_up(req, VIEW_LIFECYCLE, r->channel) ||
-        !api_check(req, accounts_audience(req->views, r->channel, &audience), "channel")) {
-        return;
-    }
-    int rc =
-        appearance_of_speaker(req->views, r->channel, r->speaker, api_now_ms(req), &appearance);
-    if (rc == 0 && appearance.end_ms != 0 && appearance.end_ms < audience.chat_from_ms) {
-        rc = WEIR_ENOTFOUND; /* it was for another audience */
-    }
-    if (api_check(req, rc, "speaker")) {
+    const char *ticket = api_text(req, WATCH_TICKET_PARAMETER);
+    if (stage_find_reported(req, r->broadcast, r->speaker, ticket, &appearance)) {
         (void)snprintf(r->user, sizeof(r->user), "%s", appearance.user);
         (void)snprintf(r->text, sizeof(r->text), "%s", appearance.name);
     }
@@ -159,7 +148,7 @@ static void post_reports(struct api_request *req)
     if (api_find_channel(req, NULL) && r.offset != REPORT_NONE && require_reader(req)) {
         read_message(req, &r);
     }
-    if (r.speaker != 0 && require_reader(req)) {
+    if (r.speaker != 0) {
         read_speaker(req, &r);
     }
     check_video(req, &r);
@@ -177,6 +166,8 @@ static void post_reports(struct api_request *req)
     }
 }
 
+#define SPEAKER_FIELD OPTIONAL("speaker", INTEGER, .min = 1, .max = INT32_MAX)
+
 static const struct field report_fields[] = {
     REQUIRED("channel", STRING),
     OPTIONAL("user", STRING),
@@ -186,7 +177,7 @@ static const struct field report_fields[] = {
     OPTIONAL("broadcast", STRING),
     OPTIONAL("clip", STRING),
     OPTIONAL("ticket", STRING),
-    OPTIONAL("speaker", INTEGER, .min = 1, .max = INT32_MAX),
+    SPEAKER_FIELD,
     {0}};
 
 const struct api_home_step home_report = {.name = "report",
@@ -351,8 +342,8 @@ const struct endpoint api_reports[] = {
     API_ROW("POST", "/api/reports/anonymous", API_ANYONE, AT_CHOSEN, NO_PURGE, post_anonymous,
             TAKES(REQUIRED("channel", STRING),
                   REQUIRED("reason", STRING, .min = 1, .max = CHAT_REASON_MAX, PRINTABLE),
-                  OPTIONAL("broadcast", STRING), OPTIONAL("clip", STRING)),
-            "201 {id}", "reports a channel, a broadcast or a clip without an account"),
+                  OPTIONAL("broadcast", STRING), OPTIONAL("clip", STRING), SPEAKER_FIELD),
+            "201 {id}", "reports a channel, a broadcast, a clip or a speaker without an account"),
     API_ROW("GET", "/api/admin/reports", API_STAFF, AT_ANY, UNCACHED, get_reports, NULL,
             "ReportList", "what was reported, newest first", .catch_up = WITH_PRIVATE),
     API_ROW("DELETE", "/api/admin/reports/ID", API_STAFF, AT_ANY, NO_PURGE, delete_report,

@@ -461,6 +461,7 @@ static const struct operation stage[] = {
     OPERATION("PUT", "/api/channels/NAME/stage/speakers/ID/broadcast", "startSpeakerBroadcast"),
     OPERATION("DELETE", "/api/channels/NAME/stage/speakers/ID/broadcast", "endSpeakerBroadcast"),
     OPERATION("GET", "/api/channels/NAME/stage/appearances", "listAppearances"),
+    OPERATION("GET", "/api/channels/NAME/broadcasts/ID/speakers", "listShownSpeakers"),
     {0},
 };
 

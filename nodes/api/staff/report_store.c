@@ -25,11 +25,17 @@ static void hash_text(const char *text, const uint8_t *key, size_t key_len,
     (void)sodium_bin2hex(out, REPORT_ID_SIZE, hash, (REPORT_ID_SIZE - 1) / 2);
 }
 
+/* A speaker may use a pseudonym, so the reporter must not learn the account. */
+static const char *user_for_reporter(const struct report *r)
+{
+    return r->speaker == 0 ? r->user : "";
+}
+
 void report_id(const struct report *r, char ret_id[REPORT_ID_SIZE])
 {
     char text[2 * NAME_LEN_MAX + 96];
     struct strbuf b = strbuf_over(text, sizeof(text));
-    strbuf_printf(&b, "%s|%s|%" PRId64, r->channel, r->user, r->offset);
+    strbuf_printf(&b, "%s|%s|%" PRId64, r->channel, user_for_reporter(r), r->offset);
     if (r->broadcast != 0 || r->clip != 0) {
         strbuf_printf(&b, "|%" PRIx64 "|%" PRIx64, r->broadcast, r->clip);
     }
@@ -192,8 +198,9 @@ static int export_own(void *data, const Weir__PrivateRecord *record)
     if (!report_read(own->list->req->api, record, &r)) {
         return 0;
     }
-    json_t *item = JSON_OBJECT(JSON_TEXT("channel", r.channel), JSON_TEXT("user", r.user),
-                               JSON_TEXT("reason", r.reason), JSON_INT("created_ms", r.created_ms));
+    json_t *item =
+        JSON_OBJECT(JSON_TEXT("channel", r.channel), JSON_TEXT("user", user_for_reporter(&r)),
+                    JSON_TEXT("reason", r.reason), JSON_INT("created_ms", r.created_ms));
     return json_array_append_new(own->list->items, item) == 0 ? 0 : WEIR_ENOMEM;
 }
 

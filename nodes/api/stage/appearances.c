@@ -105,8 +105,21 @@ static struct appearance_key key_of_cursor(const char *cursor)
     return (struct appearance_key){MAX(start_ms, 0), (uint32_t)speaker};
 }
 
+static bool has_part_in(const json_t *parts, uint64_t broadcast)
+{
+    for (size_t i = 0; i < json_array_size(parts); i++) {
+        const json_t *id = json_object_get(json_array_get(parts, i), "broadcast");
+        if (node_id_parse(json_string_value(id)) == broadcast) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The list's state is the broadcast that it is limited to, or NULL. */
 static int add_next(struct api_list *list)
 {
+    const uint64_t *broadcast = list->state;
     struct appearance a;
     char cursor[API_CURSOR_MAX];
     int rc = appearance_before(list->views, list->req->name, key_of_cursor(list->cursor),
@@ -121,6 +134,10 @@ static int add_next(struct api_list *list)
         return rc;
     }
     (void)snprintf(cursor, sizeof(cursor), "%" PRId64 ".%" PRIu32, a.key.start_ms, a.key.speaker);
+    if (broadcast != NULL && !has_part_in(parts, *broadcast)) {
+        json_decref(parts);
+        return api_list_skip(list, cursor);
+    }
     return api_list_add(list, appearance_json(&a, parts), cursor);
 }
 
@@ -135,17 +152,26 @@ static int appearances_step(struct api_list *list)
 
 static void get_appearances(struct api_request *req)
 {
+    const char *given = api_query_text(req, "broadcast");
+    uint64_t broadcast = given != NULL ? node_id_parse(given) : 0;
+    if (given != NULL && broadcast == 0) {
+        API_MALFORMED(req, "broadcast", "expected its 16 hexadecimal digits");
+    }
     struct api_list *list =
         stage_require(req) ? api_list_new_paged(req, "appearances", appearances_step) : NULL;
-    if (list != NULL && list->limit == 0) {
+    if (list == NULL) {
+        return;
+    }
+    if (list->limit == 0) {
         list->limit = PAGE_DEFAULT;
     }
+    list->state = given != NULL ? &broadcast : NULL;
     api_list_send(list);
 }
 
 const struct endpoint api_stage_appearances[] = {
     API_ROW("GET", STAGE_PATH "/appearances", API_MODERATOR, AT_HOME, UNCACHED, get_appearances,
-            TAKES(PAGE_FIELDS), "AppearanceList",
+            TAKES(OPTIONAL("broadcast", STRING), PAGE_FIELDS), "AppearanceList",
             "who was on air, and where the recordings show them, newest first",
             .catch_up = WITH_LIFECYCLE, .scopes = "moderate videos"),
     {0},

@@ -28,7 +28,7 @@ bool stage_require_full_login(struct api_request *req)
 {
     struct pass credential;
     if (api_credential(req, &credential) && pass_is_limited(&credential)) {
-        api_error(req, 403, PASS_REFUSAL_CODE, PASS_REFUSAL_TEXT);
+        api_error(req, 403, "forbidden", PASS_REFUSAL_TEXT);
     }
     sodium_memzero(&credential, sizeof(credential));
     return !req->answered;

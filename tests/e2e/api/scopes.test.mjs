@@ -11,7 +11,8 @@ const REACH = {
   read: `GET activity, GET chatters, GET followers, GET health, GET playback, GET roles,
     GET statistics/broadcasts, GET statistics/months, GET storage, GET subscribers, GET viewers`,
   moderate: `GET activity, GET bans, PUT bans/ID, DELETE bans/ID, GET chatters, GET roles,
-    POST /api/reports`,
+    POST /api/reports, GET stage, GET stage/appearances, PATCH stage/speakers/ID,
+    DELETE stage/speakers/ID`,
   title: 'POST /api/channels/NAME',
   videos: `DELETE broadcasts/ID, GET broadcasts/ID/captions, GET broadcasts/ID/captions/LANGUAGE,
     PUT broadcasts/ID/captions/LANGUAGE, DELETE broadcasts/ID/captions/LANGUAGE,
@@ -25,7 +26,8 @@ const REACH = {
     POST collections/ID/videos, DELETE collections/ID/videos, POST cut, GET storage, GET trash,
     PUT trash/ID, DELETE trash/ID, POST trash/ID/restore, GET uploads, POST uploads, GET uploads/ID,
     PATCH uploads/ID, DELETE uploads/ID, GET uploads/ID/original, POST uploads/ID/original,
-    DELETE uploads/ID/original, GET imports, POST imports, DELETE imports/pending`,
+    DELETE uploads/ID/original, GET imports, POST imports, DELETE imports/pending,
+    GET stage/appearances`,
 };
 
 const site = new Site();

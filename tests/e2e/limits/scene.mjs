@@ -161,6 +161,24 @@ const THINGS = {
   chatKey: async (s) => (await s.inChannel('POST', '/alerts/address', {})).chat_key,
   alertsKey: async (s) => (await s.inChannel('POST', '/alerts/address', {})).key,
   key: async (s) => (await s.inChannel('POST', '/key')).stream_key,
+  stage: (s) => s.inChannel('PATCH', '/stage', { open: true }),
+  async stageLink(s) {
+    await s.get('stage');
+    const { id, url } = await s.inChannel('POST', '/stage/links', {});
+    return { id, link: new URL(url).hash.slice(1) };
+  },
+  /** The channel's owner, on their own stage. */
+  async speaker(s) {
+    const body = { link: (await s.get('stageLink')).link, name: title(32) };
+    const speaker = await s.asUser('POST', `/api/channels/${s.name}/stage/speakers`, body);
+    const change = { state: 'on_air', may_broadcast: true };
+    await s.inChannel('PATCH', `/stage/speakers/${speaker.id}`, change);
+    return speaker;
+  },
+  async secondChannel(s) {
+    return (await s.admin('POST', '/channels', { name: newName(), owner: await s.get('user') }))
+      .name;
+  },
   async target(s) {
     await s.inChannel('POST', '/restream', { server: s.url('rtmp'), key: 'key' });
     return (await s.inChannel('GET', '/restream')).targets[0].id;

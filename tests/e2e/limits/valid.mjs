@@ -63,6 +63,11 @@ function userCode({ site }, use) {
 
 /** By "METHOD PATH WORD", for the parts of paths and for required members. */
 const VALUES = [
+  [/stage\/links\/ID ID$/, async (s) => (await s.get('stageLink')).id],
+  [/stage\/\w+ link$/, async (s) => (await s.get('stageLink')).link],
+  [/speakers\/ID.* ID$| speaker$/, async (s) => (await s.get('speaker')).id],
+  [/stage\/leave key$/, async (s) => (await s.get('speaker')).key],
+  [/ID\/broadcast channel$/, the('secondChannel')],
   [/members\/NAME NAME$/, the('member')],
   [/(memberships|ties\/group)\/ID ID$/, (s) => s.get('member').then(() => s.get('group'))],
   [/groups\/ID.* ID$/, the('group')],
@@ -211,6 +216,7 @@ const NEEDED = [
   [/subscriptions\/NAME|payouts$/, 'payment'],
   [/^POST \/api\/admin\/webhooks$/, 'noSiteWebhooks'],
   [/\/end$/, 'live'],
+  [/\/stage(\/appearances)?$/, 'speaker'],
   [/NAME\/captions$/, 'cue'],
   [/captions\/LANGUAGE(\/cues)?$|\/transcript$/, 'captions'],
   [/^PUT .*ID\/(title|details|chapters)$/, 'finished'],

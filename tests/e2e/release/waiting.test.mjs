@@ -15,6 +15,10 @@ const REQUESTS = [
   ['PUT', `${CHANNEL}/settings`, { alert_follow_text: 'Hello {name}' }],
   ['POST', '/api/me/tokens', { name: 'bot', scopes: ['read'] }],
   ['DELETE', '/api/me/positions'],
+  ['GET', `${CHANNEL}/stage`],
+  ['PATCH', `${CHANNEL}/stage`, { open: true }],
+  ['POST', `${CHANNEL}/stage/links`, {}],
+  ['POST', `${CHANNEL}/stage/invitation`, { link: 'any' }],
 ];
 /** Each with the button that opens its form. */
 const FORMS = [

@@ -14,8 +14,9 @@ const NEW_PASSWORD = 'eleven noisy swallows';
 const DAY_S = 86_400;
 // A second opinion beside the node's own list.
 const LASTING = `tokens pass password reset email factor oidc push key role roles audience addresses
-  webhooks restream pull invitations relays payout payment subs restore login-code`.split(/\s+/);
-const SECRET = /\b(wt|wp|live|whsec)_[\w-]{30}|[?&](code|ticket)=/;
+  webhooks restream pull invitations relays payout payment subs restore login-code
+  links sources`.split(/\s+/);
+const SECRET = /\b(wt|wp|live|whsec)_[\w-]{30}|[?&](code|ticket)=|#[\w-]{60}/;
 
 let cluster, node, relay, clockFile;
 let aheadS = 0;
@@ -71,6 +72,7 @@ test('no route gives a pass lasting access, not even that of an operator', async
   const boss = await Member.streamer(cluster, 'boss');
   await boss.must('POST', '/api/channels/boss/key');
   await boss.must('PUT', '/api/channels/boss/audience', { audience: 'users' });
+  await boss.must('POST', '/api/channels/boss/stage/links', { user: 'boss' });
   await cluster.admin('PUT', '/api/admin/users/boss/role', { role: 'operator' });
   const pass = await passOf(boss);
   // Any visitor gets a URL with a device's code, which opens nothing.

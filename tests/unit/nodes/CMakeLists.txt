@@ -64,6 +64,10 @@ weir_test(ban_lists SOURCES site/gate/test_ban_lists.c ../views/feed.c
   DEPS nodes/shared nodes/upstream nodes/homes store media views proto net clients/log log config
     base
   LIBS -Wl,--wrap=env_now_ns,--wrap=env_wall_ms)
+weir_test(stage_rights SOURCES site/test_stage.c ../views/stage/records.c ../views/feed.c
+  DEPS nodes/shared nodes/upstream nodes/homes store media views proto net clients/log log config
+    base
+  LIBS -Wl,--wrap=env_now_ns,--wrap=env_wall_ms,--wrap=node_submit_detached)
 weir_test(refusals_of_watchers SOURCES site/test_refusals.c ../views/feed.c
   DEPS nodes/shared nodes/upstream nodes/homes store media views proto net clients/log log config
     base

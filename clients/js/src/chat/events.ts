@@ -194,6 +194,7 @@ export type Action = Head & { by: string; undone_by: string } & (
     | SharedBans
     | { type: 'review'; allow: boolean; user: string; text: string }
     | { type: 'decide'; status: Contest['status'] }
+    | { type: 'stage'; action: 'invite' | 'mute' | 'unmute' | 'remove'; speaker: number; user: string }
   );
 export interface Page<T> {
   items: T[];
@@ -201,8 +202,8 @@ export interface Page<T> {
 }
 
 /**
- * These are not part of the room's sequence. The log, the held messages or a role have changed, or
- * one's own held message was reviewed.
+ * These are not part of the room's sequence. The log, the held messages or a role have changed,
+ * one's own held message was reviewed, or the host has invited the user to the stage.
  */
 export type Hint =
-  { type: 'moderation' } | { type: 'role_changed' } | { type: 'reviewed'; allow: boolean };
+  { type: 'moderation' } | { type: 'role_changed' } | { type: 'invited' } | { type: 'reviewed'; allow: boolean };

@@ -173,6 +173,7 @@ export class Membership implements Member {
         return this.join();
       case 'moderation':
       case 'role_changed':
+      case 'invited':
       case 'reviewed':
         return this.events.hint?.(a);
       case 'ack':

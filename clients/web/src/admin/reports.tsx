@@ -83,7 +83,7 @@ export function Reports() {
                       <bdi>{r.user}</bdi>
                     </strong>
                   )}{' '}
-                  <span class="muted">{t.inChannel(r.channel)}</span>
+                  <span class="muted">{t.inChannel(r.channel)}{r.speaker && ` · ${t.speakerNumber(String(r.speaker))}`}</span>
                 </p>
                 {r.text && (
                   <p>

@@ -220,7 +220,7 @@ export class Lines {
     }
   }
 
-  system(text: string, offset?: number): void {
+  system(text: string | HTMLElement, offset?: number): void {
     if (this.postpone(() => this.system(text, offset))) return;
     this.append(h('li', { class: 'system', 'data-offset': offset }, text));
   }

@@ -8,7 +8,7 @@ import { toast } from '../app/toast';
 import { ask } from '../net/api';
 import { origin } from '../net/nodes';
 import { ticketOf } from '../net/tickets';
-import { t } from '../text';
+import { t, withTexts } from '../text';
 import { Board } from './board';
 import { ChatClient } from './client';
 import { Compose } from './compose';
@@ -180,6 +180,7 @@ export class ChatPanel {
       hint: (hint) => {
         if (hint.type === 'moderation') state.revise();
         else if (hint.type === 'role_changed') void state.load();
+        else if (hint.type === 'invited') void this.showInvitation();
         else if (!hint.allow) this.lines.system(t.notLetThrough);
       },
       user: (name, displayName) => this.setUser(name, displayName),
@@ -246,6 +247,12 @@ export class ChatPanel {
     this.shield.hidden = !isModerator;
     this.lines.setUser(this.user);
     this.compose.setStanding(isModerator || you?.role === 'vip', you?.points ?? 0);
+  }
+
+  private async showInvitation(): Promise<void> {
+    const { invitationLink } = await withTexts('stageInvitation', import('./invitation'));
+    const link = await invitationLink(this.room);
+    if (link) this.lines.system(link);
   }
 
   private showRules(): void {

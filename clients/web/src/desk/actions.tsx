@@ -33,6 +33,8 @@ function textOf(a: Action): string {
       return t.switched(t.bansOf(a.channel), Number(a.on));
     case 'decide':
       return `${t.pollOrPrediction}: ${t.contestStates[a.status]}`;
+    case 'stage':
+      return `${t.stageActions[a.action]} (${a.user || t.speakerNumber(String(a.speaker))})`;
   }
 }
 
@@ -43,6 +45,7 @@ export function Actions({ room, items }: InRoom & { items: Action[] }) {
   const mayUndo = (a: Action) =>
     a.undone_by === '' &&
     a.type !== 'decide' &&
+    a.type !== 'stage' &&
     (a.type !== 'review' || a.allow) &&
     (a.by === you?.user || you?.role !== 'moderator');
   return (

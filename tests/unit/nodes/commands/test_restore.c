@@ -15,6 +15,7 @@
 #include "views/priv.h"
 #include "views/record.h"
 #include "views/recording/details.h"
+#include "views/stage/stage.h"
 
 #define EVENT_NAME    "tides.0000000000000001"
 #define LENGTH(array) (sizeof(array) / sizeof((array)[0]))
@@ -645,6 +646,56 @@ static void revoked_invitation__is_used_up_before_the_finalization(void **state)
     assert_int_equal(invite.n_used, invite.n_uses);
 }
 
+/* With the speakers 1 and 2, of whom only the first is admitted. */
+static void open_stage(void)
+{
+    Weir__StageSet set = WEIR__STAGE_SET__INIT;
+    Weir__StageLinkCreate link = WEIR__STAGE_LINK_CREATE__INIT;
+    Weir__StageJoin join = WEIR__STAGE_JOIN__INIT;
+    Weir__SpeakerSet admission = WEIR__SPEAKER_SET__INIT;
+    feed_close(&then);
+    feed_open_topics(&then,
+                     (const uint32_t[VIEW_TOPICS]){[VIEW_ACCOUNTS] = 1, [VIEW_LIFECYCLE] = 1});
+    feed_rules(&then, VIEW_LIFECYCLE, STAGE_RULES);
+    facts.time_ms = then.now_ms;
+    set.opens = true;
+    link.link = join.link = 1;
+    link.valid_s = 60;
+    join.name = message_text("Noor");
+    admission.speaker = 1;
+    admission.state = SPEAKER_ON_AIR;
+    earlier(VIEW_LIFECYCLE, "mara", &set.base);
+    earlier(VIEW_LIFECYCLE, "mara", &link.base);
+    for (join.nonce = 1; join.nonce <= 2; join.nonce++) {
+        earlier(VIEW_LIFECYCLE, "mara", &join.base);
+    }
+    earlier(VIEW_LIFECYCLE, "mara", &admission.base);
+}
+
+static void speaker__keeps_only_the_changes_that_take_something_away(void **state)
+{
+    Weir__SpeakerSet m = WEIR__SPEAKER_SET__INIT;
+    Weir__SpeakerBroadcast broadcast = WEIR__SPEAKER_BROADCAST__INIT;
+    struct stage stage;
+    (void)state;
+    open_stage();
+    m.speaker = 2;
+    m.state = SPEAKER_BACKSTAGE;
+    m.may_broadcast = WEIR__STAGE_SWITCH__STAGE_ON;
+    assert_int_equal(later(VIEW_LIFECYCLE, "mara", &m.base), RESTORE_UNDO);
+    m.muted = WEIR__STAGE_SWITCH__STAGE_ON;
+    for (m.speaker = 1; m.speaker <= 2; m.speaker++) {
+        assert_int_equal(judge(VIEW_LIFECYCLE, "mara", &m.base, then.views), RESTORE_KEEP);
+    }
+    assert_int_equal(stage_read(then.views, "mara", then.now_ms, &stage), 0);
+    assert_int_equal(stage.speakers[0].state, SPEAKER_BACKSTAGE);
+    assert_int_equal(stage.speakers[1].state, SPEAKER_WAITING);
+    assert_true(stage.speakers[1].is_muted && !stage.speakers[1].may_broadcast);
+    assert_int_equal(later(VIEW_LIFECYCLE, "mara", &broadcast.base), RESTORE_KEEP);
+    broadcast.channel = message_text("garden");
+    assert_int_equal(later(VIEW_LIFECYCLE, "mara", &broadcast.base), RESTORE_UNDO);
+}
+
 #define WITH_VIEWS(name) cmocka_unit_test_setup_teardown(name, open_then, close_then)
 
 int main(void)
@@ -670,6 +721,7 @@ int main(void)
         WITH_VIEWS(cues__stay_deleted_but_are_not_corrected),
         cmocka_unit_test_setup_teardown(captions__stay_deleted_but_are_not_replaced, open_then,
                                         close_then),
+        WITH_VIEWS(speaker__keeps_only_the_changes_that_take_something_away),
         WITH_VIEWS(sso__keeps_its_locks_and_its_setting),
         cmocka_unit_test_setup_teardown(group__keeps_removals_and_gets_no_later_members, open_then,
                                         close_then),

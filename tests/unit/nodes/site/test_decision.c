@@ -150,12 +150,28 @@ static void right_for_one_audience__opens_no_other(void **state)
     }
 }
 
+static void speaking__needs_an_open_channel_and_good_standing_but_no_audience(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < VISITS * AUDIENCES * STATES; i++) {
+        unsigned n = i;
+        struct access_facts f = nth_visit(take_digit(&n, VISITS));
+        f.purpose = ACCESS_SPEAK;
+        f.channel = nth_audience(take_digit(&n, AUDIENCES));
+        f.channel_state = (enum account_state)n;
+        const bool is_barred = f.user.is_logged_in &&
+                               (f.user.state != ACCOUNT_ACTIVE || f.user.ban != ACCESS_NOT_BANNED);
+        assert_int_equal(access_is_allowed(&f), f.channel_state == ACCOUNT_ACTIVE && !is_barred);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(channel__needs_its_state_and_its_audience),
         cmocka_unit_test(video_and_origin__follow_the_same_rules),
         cmocka_unit_test(right_for_one_audience__opens_no_other),
+        cmocka_unit_test(speaking__needs_an_open_channel_and_good_standing_but_no_audience),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
