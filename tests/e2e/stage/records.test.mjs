@@ -162,7 +162,7 @@ test('names pass the gate, and a ban or suspension also ends a talk', async (t) 
   const [ben, sue, del] = await Promise.all(['ben', 'sue', 'del'].map((name) => user(name)));
   const chat = await host.chat(t, 'gate');
   await chat.must('filter', { pattern: 'scam', action: 'block' });
-  await chat.must('set', { setting: 'subscribers', value: 1 });
+  await chat.must('set', { setting: 'subscribers_only', value: 1 });
   assert.equal(outcome(await ask(visitor, 'Big SCAM')), '403 filtered');
   for (const name of ['  ', 'see example.org', '@gate', 'a\u202eb', 'x'.repeat(33)]) {
     assert.equal((await ask(visitor, name)).field, 'name', name);
@@ -171,7 +171,10 @@ test('names pass the gate, and a ban or suspension also ends a talk', async (t) 
   const forged = await ben.ask(
     'POST',
     '/api/channels/gate/stage/speakers',
-    { link: keyOf((await host.must('GET', '/api/channels/gate/stage/links')).links[0].url), name: 'Ben' },
+    {
+      link: keyOf((await host.must('GET', '/api/channels/gate/stage/links')).links[0].url),
+      name: 'Ben',
+    },
     foreign,
   );
   assert.equal(outcome(forged), '403 wrong_origin');

@@ -194,7 +194,12 @@ export type Action = Head & { by: string; undone_by: string } & (
     | SharedBans
     | { type: 'review'; allow: boolean; user: string; text: string }
     | { type: 'decide'; status: Contest['status'] }
-    | { type: 'stage'; action: 'invite' | 'mute' | 'unmute' | 'remove'; speaker: number; user: string }
+    | {
+        type: 'stage';
+        action: 'invite' | 'mute' | 'unmute' | 'remove';
+        speaker: number;
+        user: string;
+      }
   );
 export interface Page<T> {
   items: T[];
@@ -206,4 +211,7 @@ export interface Page<T> {
  * one's own held message was reviewed, or the host has invited the user to the stage.
  */
 export type Hint =
-  { type: 'moderation' } | { type: 'role_changed' } | { type: 'invited' } | { type: 'reviewed'; allow: boolean };
+  | { type: 'moderation' }
+  | { type: 'role_changed' }
+  | { type: 'invited' }
+  | { type: 'reviewed'; allow: boolean };

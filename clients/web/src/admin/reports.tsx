@@ -83,7 +83,10 @@ export function Reports() {
                       <bdi>{r.user}</bdi>
                     </strong>
                   )}{' '}
-                  <span class="muted">{t.inChannel(r.channel)}{r.speaker && ` · ${t.speakerNumber(String(r.speaker))}`}</span>
+                  <span class="muted">
+                    {t.inChannel(r.channel)}
+                    {r.speaker && ` · ${t.speakerNumber(String(r.speaker))}`}
+                  </span>
                 </p>
                 {r.text && (
                   <p>
