@@ -46,8 +46,9 @@ import { OnAirBadge } from './studio/badge';
 import { loadTexts, t } from './text';
 import { startSteering } from './tv/start';
 
-const OFF_SITE = new Set(['embed', 'alerts', 'chat-overlay']);
-const BARE = new Set([...OFF_SITE, 'dock', 'login', 'link', 'signup', 'join', 'reset', 'verify']);
+const OFF_SITE = new Set(['embed', 'alerts', 'chat-overlay', 'seat']);
+const ENTRIES = ['login', 'link', 'signup', 'join', 'reset', 'verify'];
+const BARE = new Set([...OFF_SITE, ...ENTRIES, 'dock', 'speaker']);
 const WITH_FOOTER = new Set(['home', 'channels', 'category', 'search', 'account', 'page', 'api']);
 const WITH_SIDE_BAR = new Set(['admin', 'go-live']);
 const PREPARE_MS = 2000; // after the first picture

@@ -15,6 +15,7 @@
 #include "views/name.h"
 
 #define CATEGORY  "/category/"
+#define STAGE     "/-/stage/"
 #define ITEM_SIZE sizeof("collection-0123456789abcdef")
 
 size_t edge_address_len(const char *path)
@@ -133,6 +134,7 @@ void edge_address_parse(const char *path, struct edge_address *ret)
         ret->place = EDGE_HOME;
     } else if (strncmp(path, "/-/", 3) == 0) {
         ret->place = EDGE_SITE;
+        ret->is_stage = strncmp(path, STAGE, strlen(STAGE)) == 0;
     } else if (strncmp(path, CATEGORY, strlen(CATEGORY)) == 0 && path[strlen(CATEGORY)] != '\0') {
         ret->place = EDGE_CATEGORY;
         ret->category = path + strlen(CATEGORY);

@@ -13,6 +13,7 @@
  *   /embed/<channel>/<tab>               frames of the tabs chat and videos
  *   /dock/<channel>                      the chat alone
  *   /category/<text>                     the live channels of a category
+ *   /-/stage/...                         a link to a stage, or a seat's source for OBS
  *   /-/...                               everything else: log-in, search, settings */
 #ifndef NODES_EDGE_SITE_ADDRESS_H
 #define NODES_EDGE_SITE_ADDRESS_H
@@ -30,6 +31,7 @@ struct edge_address {
     uint64_t collection;  /* same */
     const char *tab;      /* same; static, or NULL */
     const char *category; /* of EDGE_CATEGORY; borrowed */
+    bool is_stage;        /* of EDGE_SITE */
     char channel[NAME_LEN_MAX + 1];
 };
 

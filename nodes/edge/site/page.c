@@ -28,6 +28,9 @@
     "font-src 'self' data:; connect-src 'self' http: https: ws: wss:; object-src 'none'; "         \
     "manifest-src 'self'; base-uri 'none'; form-action 'self'\r\n"
 
+/* A stage's URLs are secret invitations. */
+#define STAGE_HEADERS HEADERS("frame-ancestors 'self'; ") "X-Robots-Tag: noindex, nofollow\r\n"
+
 #define EMBED_HEADERS_MAX (EMBED_SITES_MAX + 1024)
 
 struct edge_pages {
@@ -241,8 +244,10 @@ static void send_page(struct edge *e, struct http_exchange *ex, const struct edg
         return;
     }
     char buffer[EMBED_HEADERS_MAX];
-    const char *headers =
-        a->embed ? embed_headers(e, a->channel, buffer) : edge_page_headers(false);
+    const char *headers = a->is_stage ? STAGE_HEADERS : edge_page_headers(false);
+    if (a->embed) {
+        headers = embed_headers(e, a->channel, buffer);
+    }
     struct http_body *body = page_get(e, ex, a, headers);
     if (body != NULL) {
         const struct http_entity entity = {

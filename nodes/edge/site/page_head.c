@@ -222,6 +222,9 @@ static void put_features(const struct config *config, struct bytes *out)
     if (config->trash_keep_ms == 0) {
         bytes_printf(out, "<meta name=\"weir-trash\" content=\"no\">\n");
     }
+    if (config->stage_per_account == 0) {
+        bytes_printf(out, "<meta name=\"weir-stage\" content=\"no\">\n");
+    }
 }
 
 /* Nothing for a site without settings. */

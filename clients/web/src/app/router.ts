@@ -35,6 +35,8 @@ const PAGES: [RegExp, string][] = [
   [/^\/$/, 'home'],
   [/^\/category\/(.+)$/, 'category'],
   [new RegExp(`^/embed/${CHANNEL}(?:/(${FRAME}))?$`), 'embed'],
+  [new RegExp(`^/-/stage/${CHANNEL}$`), 'speaker'],
+  [new RegExp(`^/-/stage/${CHANNEL}/source/([1-3])$`), 'seat'],
   [new RegExp(`^/dock/${CHANNEL}$`), 'dock'],
   [new RegExp(`^/${CHANNEL}/vod/([0-9a-f]{16})$`), 'broadcast'],
   [new RegExp(`^/${CHANNEL}/clip/([0-9a-f]{16})$`), 'clip'],
@@ -101,6 +103,8 @@ export function pageNamed(name: string): string | undefined {
       'embed',
       'dock',
       'alerts',
+      'speaker',
+      'seat',
       'lost',
       'page',
     ].includes(name)

@@ -1,10 +1,14 @@
 // A person in a room. Moderators also see messages and earlier actions, and act from here.
+import { isOff } from '../app/features';
 import { day, span, timeOfDay } from '../app/format';
+import { toast } from '../app/toast';
 import { Actions } from '../desk/actions';
+import { ask } from '../net/api';
 import { Field, Switch } from '../parts/field';
 import { CustomForm, type Values } from '../parts/form';
 import { Icon } from '../parts/icon';
 import { List } from '../parts/list';
+import { explain } from '../parts/problem';
 import { confirmRole } from '../audience/roles';
 import { t } from '../text';
 import type { Action, Banned, Message, Page } from 'weir-client/chat/events';
@@ -118,6 +122,20 @@ function History({ room, user }: InRoom & { user: string }) {
   );
 }
 
+function InviteButton({ room, user }: InRoom & { user: string }) {
+  const invite = async () => {
+    const answer = await ask('POST', `/api/channels/${room.name}/stage/links`, { user });
+    toast(answer.ok ? t.stageUserInvited(user) : explain(answer));
+    if (answer.ok) room.card.value = undefined;
+  };
+  return (
+    <button type="button" class="btn" onClick={() => void invite()}>
+      <Icon name="mic" />
+      {t.stageInviteUser}
+    </button>
+  );
+}
+
 export function Card({
   room,
   user,
@@ -142,6 +160,9 @@ export function Card({
             <Icon name="pin" />
             {t.pin}
           </button>
+        )}
+        {you?.role === 'owner' && user !== you.user && !isOff('stage') && (
+          <InviteButton room={room} user={user} />
         )}
         {offset !== undefined && user !== you?.user && (
           <button

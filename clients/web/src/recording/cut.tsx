@@ -22,16 +22,16 @@ function rangeOf({ from, to }: Values, timeline: Timeline) {
   return isNearLive ? { ...range, exact: true } : range;
 }
 
-/** With a timeline it asks for a range that starts where the player is. */
-export function CutButton({
-  channel,
-  broadcast,
-  timeline,
-}: {
+interface Props {
   channel: string;
   broadcast: string;
+  /** With it, the dialog asks for a range that starts where the player is. */
   timeline?: Timeline;
-}) {
+  /** The dialog proposes this range instead, in seconds. `label` is the button's full name. */
+  proposed?: { from: number; to: number; label: string };
+}
+
+export function CutButton({ channel, broadcast, timeline, proposed }: Props) {
   const [opened, open] = useState<{ ms: number; at: number }>();
   const [seconds, choose] = useState(USUAL_S);
   // The last seconds count from the first click, so time spent in the dialog leaves nothing behind.
@@ -50,7 +50,7 @@ export function CutButton({
       <button
         type="button"
         class="btn line danger"
-        aria-label={label}
+        aria-label={proposed?.label ?? label}
         onClick={() => open({ ms: Date.now(), at: timeline?.position.peek() ?? 0 })}
       >
         <Icon name="bin" />
@@ -68,11 +68,16 @@ export function CutButton({
           >
             {timeline ? (
               <>
-                <Field label={t.from} name="from" defaultValue={clock(opened.at)} required />
+                <Field
+                  label={t.from}
+                  name="from"
+                  defaultValue={clock(proposed?.from ?? opened.at)}
+                  required
+                />
                 <Field
                   label={t.upTo}
                   name="to"
-                  defaultValue={clock(opened.at + CHOICES_S[0]!)}
+                  defaultValue={clock(proposed?.to ?? opened.at + CHOICES_S[0]!)}
                   required
                 />
               </>

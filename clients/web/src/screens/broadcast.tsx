@@ -38,6 +38,10 @@ import { useEditor } from './channel';
 const Captions = later(
   async () => (await withTexts('captions', import('../recording/captions'))).Captions,
 );
+const Appearances = later(
+  async () => (await withTexts('appearances', import('../stage/appearances'))).Appearances,
+  () => null,
+);
 const Gaps = later(
   async () => (await import('../recording/gaps')).Gaps,
   () => null,
@@ -249,6 +253,7 @@ export default function PastBroadcast({ name, id, query }: Place) {
         {gaps.length > 0 && <Gaps gaps={gaps} />}
         {isEditor && timeline.overview.value?.has_pending && <PendingNote />}
         {isEditor && one?.live === false && <Ladder channel={name} broadcast={id} />}
+        {isEditor && one && !one.uploaded && <Appearances timeline={timeline} />}
         <Tabs label={t.channel} tabs={tabs} chosen={tab} choose={choose} />
       </main>
       {panes.beside}

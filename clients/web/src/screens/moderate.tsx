@@ -1,5 +1,6 @@
 // The chat with room to work: held messages, modes, filters, a user's card, and the log.
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { isOff } from '../app/features';
 import { useLoaded, useTitle } from '../app/hooks';
 import type { Place } from '../app/router';
 import { useUser } from '../app/use_user';
@@ -15,9 +16,15 @@ import { Watched } from '../desk/watched';
 import { channel } from '../net/api';
 import { Field } from '../parts/field';
 import { CustomForm } from '../parts/form';
+import { later } from '../parts/later';
 import { Room } from '../parts/room';
-import { t } from '../text';
+import { t, withTexts } from '../text';
 import '../style/desk.css';
+
+const DeskSpeakers = later(
+  async () => (await withTexts('desk_speakers', import('../stage/desk_speakers'))).DeskSpeakers,
+  () => null,
+);
 
 function Person({ panel }: { panel: ChatPanel }) {
   const room = panel.state;
@@ -60,7 +67,7 @@ export default function Moderate({ name }: Place) {
   useTitle(`${t.moderate}: ${name}`);
   useUser();
   const known = useLoaded(async () => (await channel(name)) ?? null, name).value;
-  const isOff = useChatOff(known);
+  const isChatOff = useChatOff(known);
   const [panel, setPanel] = useState<ChatPanel>();
   const room = panel?.state.moderates.value ? panel.state : undefined;
   return (
@@ -71,6 +78,7 @@ export default function Moderate({ name }: Place) {
         <div class="rules stack">
           {room ? (
             <>
+              {!isOff('stage') && <DeskSpeakers channel={name} />}
               <Held room={room} />
               <Modes room={room} />
               <Filters room={room} />
@@ -86,7 +94,7 @@ export default function Moderate({ name }: Place) {
         <Room
           channel={name}
           owner={known?.owner ?? ''}
-          isOff={isOff}
+          isOff={isChatOff}
           options={{ hasCards: true, panel: setPanel }}
         />
         <div class="stack">

@@ -1,13 +1,15 @@
-// Shows on every other screen that this page broadcasts, and leads back to its studio.
+// Shows on every other screen that this page broadcasts or talks on a stage, and leads back.
 import { t } from '../text';
-import { phase, shownChannel, studioChannel } from './state';
+import { phase, shownChannel, shownStage, studioChannel, talkChannel } from './state';
 
 export function OnAirBadge() {
-  if (phase.value === 'off' || shownChannel.value === studioChannel.value) return null;
+  const isOff = phase.value === 'off';
+  const channel = (isOff ? talkChannel : studioChannel).value;
+  if (!channel || channel === (isOff ? shownStage : shownChannel).value) return null;
   return (
     <aside class="on-air" aria-label={t.studioTitle}>
-      <a class="btn main" href={`/-/go-live/${studioChannel.value}`}>
-        {t.studioPhases[phase.value]} · {t.studioBack}
+      <a class="btn main" href={`/-/go-live/${channel}`}>
+        {isOff ? t.stageTitle : t.studioPhases[phase.value]} · {t.studioBack}
       </a>
     </aside>
   );

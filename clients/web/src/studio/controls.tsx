@@ -1,13 +1,13 @@
 // The preview of an open studio, with its buttons and devices.
-import { useId, useLayoutEffect, useRef } from 'preact/hooks';
+import { useLayoutEffect, useRef } from 'preact/hooks';
 import { LiveAudienceNote } from '../audience/note';
-import { Switch } from '../parts/field';
 import { Icon } from '../parts/icon';
 import { tenths } from '../app/format';
 import { t } from '../text';
 import { start, stop } from './broadcast';
 import { QUALITIES, type Capture } from './capture/capture';
-import { phase } from './state';
+import { Choice, Device, Meter, MusicSwitch, MuteButton } from './device_controls';
+import { phase, talkChannel } from './state';
 import { adjust, closeDevices, isAsking, sender } from './studio';
 
 interface Props {
@@ -17,7 +17,9 @@ interface Props {
 export function Preview({ open }: Props) {
   const place = useRef<HTMLDivElement>(null);
   const isMirror =
-    open.source.value === 'camera' && open.settingsOf('camera')?.facingMode !== 'environment';
+    talkChannel.value === undefined && // a mix has names and other people in it
+    open.source.value === 'camera' &&
+    open.settingsOf('camera')?.facingMode !== 'environment';
   const bps = sender.value?.line.value.bps;
   useLayoutEffect(() => place.current?.replaceChildren(open.scene.canvas), [open]);
   return (
@@ -32,60 +34,6 @@ export function Preview({ open }: Props) {
         </span>
       )}
     </div>
-  );
-}
-
-function Meter({ open }: Props) {
-  const level = open.mixer.level.value;
-  return (
-    <div class="bar grow" role="meter" aria-label={t.studioLevel} aria-valuenow={level}>
-      <i style={{ '--v': `${level}%` }} />
-    </div>
-  );
-}
-
-interface ChoiceProps {
-  label: string;
-  value: string;
-  options: string[][];
-  disabled?: boolean;
-  change(value: string): Promise<void>;
-}
-
-function Choice({ label, options, change, ...select }: ChoiceProps) {
-  const id = useId();
-  return (
-    <div class="field">
-      <label for={id}>{label}</label>
-      <select
-        id={id}
-        {...select}
-        onChange={({ currentTarget: { value } }) => void adjust(() => change(value))}
-      >
-        {options.map(([value, name]) => (
-          <option key={value} value={value}>
-            {name}
-          </option>
-        ))}
-      </select>
-    </div>
-  );
-}
-
-function Device({ open, kind }: Props & { kind: 'camera' | 'microphone' }) {
-  const label = t.studioSources[kind]!;
-  const wanted = kind === 'camera' ? 'videoinput' : 'audioinput';
-  const options = open.devices.value
-    .filter((device) => device.kind === wanted)
-    .map((device, i) => [device.deviceId, device.label || `${label} ${i + 1}`]);
-  if (options.length === 0) return null;
-  return (
-    <Choice
-      label={label}
-      options={options}
-      value={open.settingsOf(kind)?.deviceId ?? ''}
-      change={(exact) => open.change(kind, { deviceId: { exact } })}
-    />
   );
 }
 
@@ -111,7 +59,6 @@ function MainButton({ channel }: { channel: string }) {
 
 export function Controls({ open, channel }: Props & { channel: string }) {
   const isOff = phase.value === 'off';
-  const isMuted = open.isMuted.value;
   const cameras = open.devices.value.filter(({ kind }) => kind === 'videoinput');
   // A camera that is being replaced keeps its controls, and so the focus.
   const camera = useRef<MediaTrackSettings | undefined>(undefined);
@@ -120,15 +67,7 @@ export function Controls({ open, channel }: Props & { channel: string }) {
     <>
       <div class="stack studio-run">
         <div class="row">
-          <button
-            type="button"
-            class={isMuted ? 'btn danger' : 'btn'}
-            disabled={!open.streams.value.microphone}
-            onClick={() => open.mute(!isMuted)}
-          >
-            <Icon name={isMuted ? 'micOff' : 'mic'} />
-            {isMuted ? t.studioUnmute : t.studioMute}
-          </button>
+          <MuteButton open={open} />
           <Meter open={open} />
           {camera.current?.facingMode && cameras.length > 1 && (
             <button
@@ -161,16 +100,10 @@ export function Controls({ open, channel }: Props & { channel: string }) {
             value={String(open.scene.lines)}
             disabled={!isOff}
             options={QUALITIES.map((lines) => [String(lines), `${lines}p`])}
-            change={(lines) => open.setQuality(Number(lines))}
+            change={(lines) => void adjust(() => open.setQuality(Number(lines)))}
           />
         </div>
-        <Switch
-          isOn={open.isMusic.value}
-          isBusy={isAsking.value}
-          change={(isOn) => void adjust(() => open.setMusic(isOn))}
-        >
-          {t.studioMusic}
-        </Switch>
+        <MusicSwitch open={open} />
         <p class="muted small">{t.studioMusicHint}</p>
       </div>
     </>

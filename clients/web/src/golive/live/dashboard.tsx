@@ -1,6 +1,7 @@
 // The studio's first page. While the channel is offline, it prepares a broadcast. During a show, it
 // is one screen (style/show.css). Both have the same elements, so chat and camera keep running.
 import { useRef, useState } from 'preact/hooks';
+import { isOff } from '../../app/features';
 import { useLoaded } from '../../app/hooks';
 import { me } from '../../app/session';
 import { hasUnsaved } from '../../app/unsaved';
@@ -14,7 +15,16 @@ import { phase, studioChannel } from '../../studio/state';
 import { t } from '../../text';
 import { CaptionsNote, EncoderNote, RecordingNote, useHealth } from '../health';
 import { Activity } from './activity';
-import { About, BrowserStudio, Key, OutageNote, PlaybackFigures, Restream, Source } from './parts';
+import {
+  About,
+  BrowserStudio,
+  Key,
+  OutageNote,
+  PlaybackFigures,
+  Restream,
+  Source,
+  StageBox,
+} from './parts';
 import { Health, LiveStage, OnAir, QuickActions } from './show_parts';
 import { useViewers, ViewersChart } from './viewers';
 import '../../style/show.css';
@@ -117,6 +127,7 @@ export function Dashboard({ name }: { name: string }) {
           aria-label={t.showHealth}
           tabIndex={isShow ? 0 : undefined}
         >
+          {mayBroadcast && !isOff('stage') && <StageBox channel={name} />}
           {measured?.live && measured.protocol !== 'browser' && !isFromHere && (
             <Health measured={measured} />
           )}

@@ -25,6 +25,10 @@ export const Restream = later(
   async () => (await withTexts('restream', import('../restream'))).Restream,
   Nothing,
 );
+export const StageBox = later(
+  async () => (await withTexts('host_box', import('../../stage/host/host_box'))).HostBox,
+  Nothing,
+);
 export const Source = later(
   async () => (await withTexts('source', import('../source'))).Source,
   Nothing,

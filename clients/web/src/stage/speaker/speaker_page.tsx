@@ -1,0 +1,196 @@
+// The page of a speaker, from the invitation to the end of the talk.
+import type { ComponentChildren } from 'preact';
+import { useLayoutEffect, useMemo } from 'preact/hooks';
+import { useLoaded } from '../../app/hooks';
+import { me } from '../../app/session';
+import { Logo } from '../../brand/parts';
+import { ask, type Result, type StageInvitation } from '../../net/api';
+import { Field } from '../../parts/field';
+import { Form } from '../../parts/form';
+import { Icon } from '../../parts/icon';
+import { later } from '../../parts/later';
+import { explain, invalid, type Why } from '../../parts/problem';
+import { capture } from '../../studio/studio';
+import { t, withTexts } from '../../text';
+import { useFocusKept } from '../focus';
+import { TalkNotes, Warning } from '../notes';
+import { stagePath } from '../requests';
+import type { Talk } from '../talk/talk';
+import { OwnDevices } from './own_devices';
+import { Tiles } from './tiles';
+import { Visit, type Ending } from './visit';
+
+const CoStream = later(
+  async () => (await withTexts('co_stream', import('./co_stream'))).CoStream,
+  () => null,
+);
+
+const INVITATION_MS = 5000;
+const NAME_LENGTH_MAX = 32;
+
+interface Props {
+  visit: Visit;
+  link: string;
+}
+
+function PublicityNote({ recorded, channels }: Pick<StageInvitation, 'recorded' | 'channels'>) {
+  const names = channels.join(', ');
+  return (
+    <p class="note publicity" role="status">
+      <Icon name="eye" />
+      <span>{recorded ? t.stageRecorded(names) : t.stageNotRecorded(names)}</span>
+    </p>
+  );
+}
+
+function JoinForm({ visit, link }: Props) {
+  const review = () =>
+    capture.peek()?.streams.peek().microphone
+      ? ({ ok: true, value: {} } as const)
+      : invalid('', t.stageNeedsMicrophone);
+  return (
+    <Form
+      path={`${stagePath(visit.channel)}/speakers`}
+      fixed={{ link }}
+      button={t.stageAskToJoin}
+      isDisposable
+      review={review}
+      done={(speaker) => visit.join(speaker)}
+    >
+      <Field
+        label={t.stageYourName}
+        hint={t.stageYourNameHint}
+        name="name"
+        dir="auto"
+        autocomplete="nickname"
+        maxLength={NAME_LENGTH_MAX}
+        defaultValue={me.value?.display_name}
+        required
+      />
+    </Form>
+  );
+}
+
+function Refused({ why }: { why: Why }) {
+  const isBadLink = why.code === 'invalid_link' || why.status === 400 || why.status === 404;
+  const needsLogIn = me.value === null && why.code === 'wrong_user';
+  if (!needsLogIn)
+    return <Warning role="alert">{isBadLink ? t.stageBadLink : explain(why)}</Warning>;
+  // A log-in's way back is in its query, where the link's secret must not be.
+  return (
+    <>
+      <Warning role="alert">{t.stageLinkNeedsLogIn}</Warning>
+      <a class="btn main" href="/-/login" target="_blank" rel="noopener">
+        {t.logIn}
+      </a>
+    </>
+  );
+}
+
+function Ended({ visit, ending }: { visit: Visit; ending: Ending }) {
+  return (
+    <button type="button" class="btn" onClick={() => visit.restart()}>
+      {ending === 'replaced' ? t.stageContinueHere : t.stageToInvitation}
+    </button>
+  );
+}
+
+function InTalk({ visit, talk }: { visit: Visit; talk: Talk }) {
+  const self = talk.self.value;
+  return (
+    <>
+      {self?.muted && <Warning role="alert">{t.stageYouAreMuted}</Warning>}
+      <TalkNotes talk={talk} />
+      <button type="button" class="btn line danger" onClick={() => void visit.leave()}>
+        <Icon name="out" />
+        {t.stageLeave}
+      </button>
+    </>
+  );
+}
+
+interface View {
+  title: string;
+  text?: string;
+  /** It is set while the speaker can use their devices. */
+  publicity?: Pick<StageInvitation, 'recorded' | 'channels'>;
+  actions?: ComponentChildren;
+}
+
+function viewOf({ visit, link }: Props, answer: Result<StageInvitation> | undefined): View {
+  const ending = visit.ending.value;
+  const talk = visit.talk.value;
+  const state = talk?.self.value?.state;
+  if (ending) {
+    const title = t.stageEnds[ending] ?? t.stageEnds.forbidden!;
+    return { title, actions: <Ended visit={visit} ending={ending} /> };
+  }
+  const invitation = answer?.ok ? answer.value : undefined;
+  if (talk) {
+    return {
+      title: state ? t.stageYouAre[state]! : t.studioPhases.connecting!,
+      text: state && t.stageMeanings[state],
+      publicity: talk.state.value ?? invitation,
+      actions: <InTalk visit={visit} talk={talk} />,
+    };
+  }
+  if (answer?.ok === false) return { title: t.invitation, actions: <Refused why={answer} /> };
+  if (!invitation) return { title: t.loading };
+  return {
+    title: t.stageInvites(invitation.display_name),
+    publicity: invitation,
+    actions: invitation.open ? (
+      <JoinForm visit={visit} link={link} />
+    ) : (
+      <Warning role="status">{t.stageNotOpenYet}</Warning>
+    ),
+  };
+}
+
+/** It is requested again until the speaker joins, because the stage may open or begin to record. */
+function useInvitation({ visit, link }: Props): Result<StageInvitation> | undefined {
+  const isOutside = !visit.talk.value && !visit.ending.value;
+  const load = async (isRefresh: boolean) => {
+    if (!isOutside) return undefined;
+    const answer = await ask('POST', `${stagePath(visit.channel)}/invitation`, { link });
+    const mayPass = !answer.ok && (answer.status === 0 || answer.status >= 429);
+    return isRefresh && mayPass ? undefined : answer;
+  };
+  const key = `${link} ${isOutside} ${me.value?.user}`;
+  return useLoaded(load, key, INVITATION_MS, undefined, true).value;
+}
+
+export function SpeakerPage({ channel, link }: { channel: string; link: string }) {
+  const visit = useMemo(() => new Visit(channel), [channel]);
+  useLayoutEffect(() => {
+    visit.start();
+    return () => visit.stop();
+  }, [visit]);
+  const { title, text, publicity, actions } = viewOf(
+    { visit, link },
+    useInvitation({ visit, link }),
+  );
+  const self = visit.talk.value?.self.value;
+  return (
+    <main ref={useFocusKept()} class="page mid speaker-page" id="main" tabIndex={-1}>
+      {!visit.talk.value && <Logo />}
+      <div class="stack tight" aria-live="polite" data-state={self?.state}>
+        <h1 tabIndex={-1} data-focus-home>
+          {title}
+        </h1>
+        {text && <p class="muted">{text}</p>}
+      </div>
+      {publicity && <PublicityNote {...publicity} />}
+      <div class={publicity ? 'speaker-columns' : 'speaker-alone'}>
+        {publicity && <Tiles visit={visit} />}
+        <div class="stack">
+          <div class={publicity ? 'box stack' : 'stack'}>
+            {publicity && <OwnDevices visit={visit} />}
+            {actions}
+          </div>
+          {self?.may_broadcast && <CoStream visit={visit} id={self.id} />}
+        </div>
+      </div>
+    </main>
+  );
+}

@@ -1,0 +1,261 @@
+// The stage's screens in each state: their texts, the keyboard, both widths, Arabic, and axe.
+// WEIR_SHOTS names a folder for screenshots.
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { after, before, test } from 'node:test';
+import { chatLoaded, inspect, openPage } from '../lib/browser.mjs';
+import { Cluster, top, until } from '../lib/cluster.mjs';
+import { join } from '../lib/site.mjs';
+import { launchWithDevices } from '../studio/studio.mjs';
+import * as stage from './pages.mjs';
+import { CONFIG, hostOf, pageOf, streamer } from './people.mjs';
+
+const SIZES = [
+  { width: 390, height: 844 },
+  { width: 1440, height: 900 },
+];
+const TAB_STOPS_MAX = 80;
+const LONG_NAME = 'W'.repeat(32);
+
+const site = {};
+before(async () => {
+  site.cluster = await Cluster.start(CONFIG, undefined, 1, { whip: true });
+  site.browser = await launchWithDevices();
+});
+after(async () => {
+  await site.browser?.close();
+  await site.cluster?.stop();
+});
+
+/** Runs in the page. */
+function tooWide() {
+  return [...document.querySelectorAll('html, dialog, .box, .note, .btn, .speaker')]
+    .filter((frame) => frame.scrollWidth > frame.clientWidth + 1)
+    .map((frame) => `${frame.localName}.${frame.className} ${frame.innerText.slice(0, 40)}`);
+}
+
+async function looksRight(page, name) {
+  for (const size of SIZES) {
+    await page.setViewportSize(size);
+    if (size.width === 390 && !(await page.locator('dialog').count())) {
+      await stage.boxOf(page).evaluateAll((boxes) => boxes[0]?.scrollIntoView());
+    }
+    await inspect(page, `${name}-${size.width}`);
+    assert.deepEqual(await page.evaluate(tooWide), [], `${name} at ${size.width} px`);
+  }
+}
+
+const hasFocus = (locator) => locator.evaluate((element) => element === document.activeElement);
+const getsFocus = (locator) => until(`the focus on ${locator}`, () => hasFocus(locator));
+
+/** Reaches the element with Tab alone. */
+async function tabTo(page, locator) {
+  await locator.waitFor();
+  for (let stops = 0; !(await hasFocus(locator)); stops++) {
+    assert.ok(stops < TAB_STOPS_MAX, `Tab does not reach ${locator}`);
+    await page.keyboard.press('Tab');
+  }
+}
+
+async function use(page, name) {
+  await tabTo(page, stage.button(page, name));
+  await page.keyboard.press('Enter');
+}
+
+/** An open stage with a link, made with the API. */
+async function stageOf(name) {
+  const owner = await streamer(site.cluster, name);
+  const must = (method, path, body) =>
+    owner.must(method, `/api/channels/${name}/stage${path}`, body);
+  await must('PATCH', '', { open: true });
+  const { id, url } = await must('POST', '/links', {});
+  const knock = (speaker) => must('POST', '/speakers', { link: url.split('#')[1], name: speaker });
+  return { owner, must, knock, id, url };
+}
+
+test('a host and a speaker need only the keyboard, and keep the focus', async (t) => {
+  const { host } = await hostOf(t, site, 'mara');
+  await use(host, 'Open the stage');
+  await getsFocus(stage.button(host, 'Close the stage'));
+  await use(host, 'Invite');
+  await use(host, 'Create a link');
+  const url = await host.getByLabel('Link for anyone', { exact: true }).inputValue();
+  await looksRight(host, 'links');
+  await host.keyboard.press('Escape');
+  await getsFocus(stage.button(host, 'Invite'));
+
+  const ana = await pageOf(t, site, 'Ana');
+  await ana.goto(url);
+  await stage.says(ana, 'mara invites you to the stage');
+  await ana.getByText('you are broadcast and recorded. Channels: mara.').waitFor();
+  await looksRight(ana, 'invitation');
+  await use(ana, 'Camera and microphone');
+  await until(
+    'a level',
+    async () => (await ana.getByRole('meter').getAttribute('aria-valuenow')) > 0,
+  );
+  await tabTo(ana, ana.getByLabel('Your name'));
+  await ana.keyboard.type('Ana\n');
+  await stage.says(ana, 'You are waiting');
+  await getsFocus(ana.getByRole('heading', { level: 1 }));
+
+  await use(host, 'Admit');
+  await getsFocus(stage.button(host, 'Put on air'));
+  await stage.says(ana, 'You are backstage');
+  await use(ana, 'Turn camera off');
+  await getsFocus(stage.button(ana, 'Turn camera on'));
+  await host.keyboard.press('Enter');
+  await getsFocus(stage.button(host, 'Move backstage'));
+  await stage.says(ana, 'You are on air');
+  await use(ana, 'Turn camera on');
+  await stage.sees(host, 'Ana');
+  await use(host, 'Mute Ana');
+  await getsFocus(stage.button(host, 'Unmute Ana'));
+  await ana.getByRole('alert').getByText('has muted you').waitFor();
+  await looksRight(host, 'host');
+  await looksRight(ana, 'on-air');
+
+  await use(host, 'Remove Ana');
+  await getsFocus(stage.boxOf(host).getByRole('heading'));
+  await stage.says(ana, 'You were removed from the stage.');
+  await getsFocus(ana.getByRole('heading', { level: 1 }));
+  await looksRight(ana, 'removed');
+  await use(host, 'For OBS');
+  await host.getByText('Turn off desktop audio in OBS').waitFor();
+  await host.getByLabel('Seat 3', { exact: true }).waitFor();
+  await looksRight(host, 'obs');
+});
+
+test('a full stage fits during a show, in Arabic', async (t) => {
+  const textsOf = (topic) =>
+    JSON.parse(readFileSync(`${top}/clients/web/texts/ar/${topic}.arb`, 'utf8'));
+  const texts = { ...textsOf('stage'), ...textsOf('studio') };
+  const { owner, must, knock, url } = await stageOf('layla');
+  const host = await pageOf(t, site, 'host', { account: owner, locale: 'ar' });
+  await host.goto(`${site.cluster.nodes[0].http}/-/go-live/layla`);
+  for (const key of ['stageJoinTalk', 'studioSources.camera', 'studioStart']) {
+    await stage.button(host, texts[key]).click();
+  }
+  const account = await streamer(site.cluster, 'sami');
+  const sami = await pageOf(t, site, 'Ana', { account, locale: 'ar' });
+  await sami.goto(url);
+  await stage.button(sami, texts.stageBothDevices).click();
+  await sami.getByRole('meter').waitFor();
+  await stage.button(sami, texts.stageAskToJoin).click();
+  await stage.says(sami, texts['stageYouAre.waiting']);
+  for (const name of [LONG_NAME, 'ليلى الصغيرة', '<b>Ben']) await knock(name);
+  const [own, long, short] = (await must('GET', '')).speakers;
+  for (const { id } of [own, long, short])
+    await must('PATCH', `/speakers/${id}`, { state: 'backstage' });
+  await must('PATCH', `/speakers/${own.id}`, { state: 'on_air', may_broadcast: true });
+  await must('PATCH', `/speakers/${long.id}`, { muted: true });
+  await must('PATCH', '', { layout: 'focus' });
+  await host.getByLabel(texts.stageFeatured).waitFor();
+  await host.locator('.show').getByText('<b>Ben', { exact: true }).waitFor();
+  await stage.sees(sami, 'layla');
+  await sami.locator('.co-stream').waitFor();
+  assert.equal(await sami.locator('html').getAttribute('dir'), 'rtl');
+  await looksRight(host, 'show-ar');
+  await looksRight(sami, 'co-stream-ar');
+});
+
+test('a link says why it can not be used', async (t) => {
+  const { must, id, url } = await stageOf('teo');
+  const page = await pageOf(t, site, 'Ana');
+  const response = await page.goto(url.slice(0, -4));
+  assert.match(response.headers()['x-robots-tag'], /noindex/);
+  await page.getByText('This link is incomplete').waitFor();
+  await looksRight(page, 'bad-link');
+  await must('PATCH', '', { open: false });
+  await page.goto(`${url}.`);
+  await page.getByText('The stage is not open.').waitFor();
+  await must('PATCH', '', { open: true });
+  await page.getByLabel('Your name').fill('Ana');
+  await stage.button(page, 'Ask to join').click();
+  await page.getByText('Turn on your microphone first.').waitFor();
+  await must('DELETE', `/links/${id}`);
+  await page.getByText('has expired or was revoked').waitFor();
+});
+
+/** Runs in the page. */
+function denyCamera() {
+  const ask = navigator.mediaDevices.getUserMedia;
+  navigator.mediaDevices.getUserMedia = (wanted) =>
+    wanted.video ? Promise.reject(new DOMException('', 'NotAllowedError')) : ask(wanted);
+}
+
+test('a speaker whose camera is blocked talks, and keeps place and mute in a reload', async (t) => {
+  const { must, url } = await stageOf('ines');
+  const page = await pageOf(t, site, 'Ana');
+  await page.addInitScript(denyCamera);
+  await page.goto(url);
+  await stage.button(page, 'Camera and microphone').click();
+  await page.getByRole('alert').getByText('The camera is blocked').waitFor();
+  await stage.joinByLink(page, url, 'Ana', 'Microphone only');
+  const [{ id }] = (await must('GET', '')).speakers;
+  await must('PATCH', `/speakers/${id}`, { state: 'backstage' });
+  await stage.button(page, 'Mute').click();
+  await page.reload();
+  await stage.says(page, 'You are backstage');
+  await stage.button(page, 'Unmute').waitFor();
+  const tracks = () => window.tracks.map(({ kind, enabled }) => ({ kind, enabled }));
+  assert.deepEqual(await page.evaluate(tracks), [{ kind: 'audio', enabled: false }]);
+
+  const other = await page.context().newPage();
+  await other.goto(url);
+  await stage.says(other, 'You are backstage');
+  await stage.button(other, 'Microphone only').waitFor();
+  await stage.says(page, 'The talk continues in another tab or browser.');
+  await stage.button(page, 'Continue here').click();
+  await stage.says(page, 'You are backstage');
+  await stage.button(page, 'Leave the stage').click();
+  await stage.says(page, 'You have left the stage.');
+  await until('an empty stage', async () => (await must('GET', '')).speakers.length === 0);
+});
+
+test('the host’s talk and mute outlast the studio and the screen', async (t) => {
+  const { host } = await hostOf(t, site, 'rita');
+  await stage.openCamera(host);
+  await stage.openStage(host);
+  const ana = await pageOf(t, site, 'Ana');
+  const url = await stage.createLink(host);
+  await host.getByRole('switch', { name: 'Music mode' }).click();
+  await host.getByText('Wear headphones').waitFor();
+  await stage.button(host, 'Mute').click();
+  await openPage(host, 'schedule');
+  await stage.joinByLink(ana, url, 'Ana');
+  await host.getByText('Ana is waiting to join your stage.').waitFor();
+  await host.getByRole('link', { name: 'Stage · To the studio' }).click();
+  await stage.admit(host, 'Ana');
+  await ana.getByRole('listitem', { name: 'rita' }).getByText('Muted').waitFor();
+  await stage.button(stage.boxOf(host), 'Unmute').click();
+  await stage.hears(ana, 'rita');
+  await stage.closeStage(host);
+  assert.ok(
+    await host.evaluate(() => window.tracks.every((track) => track.readyState === 'ended')),
+  );
+});
+
+test('the desk mutes and removes speakers, and a chatter’s card invites', async (t) => {
+  const { owner, must, knock } = await stageOf('noor');
+  const { id } = await knock('Ana');
+  await must('PATCH', `/speakers/${id}`, { state: 'backstage' });
+  await join(site.cluster, 'kofi');
+  const desk = await pageOf(t, site, 'host', { account: owner });
+  await desk.goto(`${site.cluster.nodes[0].http}/-/moderate/noor`);
+  await chatLoaded(desk);
+  await stage.mute(desk, 'Ana');
+  await looksRight(desk, 'desk');
+  await stage.remove(desk, 'Ana');
+  await getsFocus(stage.boxOf(desk).getByRole('heading'));
+
+  await desk.locator('input[name=user]').first().fill('kofi');
+  await desk.keyboard.press('Enter');
+  await stage.button(desk, 'Invite to the stage').click();
+  await desk.getByText('kofi is invited.').waitFor();
+  const [{ user, url }] = (await must('GET', '/links')).links;
+  assert.equal(user, 'kofi');
+  const stranger = await pageOf(t, site, 'Ana');
+  await stranger.goto(url);
+  await stranger.getByText('This link is for one account.').waitFor();
+});

@@ -1,0 +1,136 @@
+// Each person on a test's stage sends a tone and a colour of their own. This finds them again.
+import assert from 'node:assert/strict';
+import { decode, storesMore } from '../studio/studio.mjs';
+
+export const PEOPLE = {
+  host: { hz: 300, colour: [255, 0, 0] },
+  Ana: { hz: 1300, colour: [0, 255, 0] },
+  Ben: { hz: 1700, colour: [0, 0, 255] },
+};
+
+const SAMPLE_RATE = 8000;
+const WINDOWS_PER_S = 5;
+const WINDOW_SAMPLES = SAMPLE_RATE / WINDOWS_PER_S;
+const THUMBNAIL = { width: 32, height: 18 };
+/** Of full scale. A tone is sent at 0.2, so this is 40 dB below it. */
+const AUDIBLE = 0.002;
+const PRESENT = 0.05;
+const COLOUR_DISTANCE_MAX = 120;
+const VISIBLE_PIXELS = 10;
+/** While a scene lasts, the broadcaster sends the next of these tones. */
+const MARKS_HZ = [400, 500, 600, 700, 800, 900];
+
+/** Runs in the page. It replaces the camera, and with `hz` the microphone. */
+export function fakeDevices({ hz, colour }) {
+  if (!navigator.mediaDevices) return;
+  const real = navigator.mediaDevices.getUserMedia.bind(navigator.mediaDevices);
+  window.tracks = [];
+  localStorage.setItem('weir.studio.lines', '360');
+  const camera = () => {
+    const canvas = Object.assign(document.createElement('canvas'), { width: 320, height: 180 });
+    const pen = canvas.getContext('2d');
+    pen.fillStyle = `rgb(${colour})`;
+    setInterval(() => pen.fillRect(0, 0, canvas.width, canvas.height), 100);
+    return canvas.captureStream();
+  };
+  const microphone = () => {
+    const context = new AudioContext();
+    const output = context.createMediaStreamDestination();
+    window.tone = new OscillatorNode(context, { frequency: hz });
+    window.tone.connect(new GainNode(context, { gain: 0.2 })).connect(output);
+    window.tone.start();
+    return output.stream;
+  };
+  navigator.mediaDevices.getUserMedia = async (wanted) => {
+    if (wanted.audio && !hz) return real(wanted);
+    const stream = wanted.video ? camera() : microphone();
+    window.tracks.push(...stream.getTracks());
+    return stream;
+  };
+}
+
+function amplitudeOf(samples, hz) {
+  let [real, imaginary] = [0, 0];
+  samples.forEach((sample, i) => {
+    const windowed = sample * (1 - Math.cos((2 * Math.PI * i) / samples.length));
+    real += windowed * Math.cos((2 * Math.PI * hz * i) / SAMPLE_RATE);
+    imaginary += windowed * Math.sin((2 * Math.PI * hz * i) / SAMPLE_RATE);
+  });
+  return (2 * Math.hypot(real, imaginary)) / samples.length;
+}
+
+/** `pixels` has red, green and blue of each. */
+export function pixelsOf(pixels, colour) {
+  let count = 0;
+  for (let at = 0; at < pixels.length; at += 3) {
+    const distance = Math.hypot(...colour.map((value, i) => value - pixels[at + i]));
+    if (distance < COLOUR_DISTANCE_MAX) count++;
+  }
+  return count;
+}
+
+/** The recording's audio and one frame, five times a second. */
+async function windowsOf(url) {
+  const { width, height } = THUMBNAIL;
+  const frameBytes = width * height * 3;
+  const audio = await decode(url, `-vn -af aresample=async=1 -ac 1 -ar ${SAMPLE_RATE} -f f32le`);
+  const filters = `fps=${WINDOWS_PER_S},scale=${width}:${height}`;
+  const video = await decode(url, `-an -vf ${filters} -pix_fmt rgb24 -f rawvideo`);
+  const count = Math.min(audio.length / 4 / WINDOW_SAMPLES, video.length / frameBytes);
+  return Array.from({ length: Math.floor(count) }, (_, index) => ({
+    samples: Array.from({ length: WINDOW_SAMPLES }, (_, i) =>
+      audio.readFloatLE(4 * (index * WINDOW_SAMPLES + i)),
+    ),
+    pixels: video.subarray(index * frameBytes, (index + 1) * frameBytes),
+  }));
+}
+
+/** The parts of a broadcast in which nothing changes. The broadcaster's own tone marks each, so
+ * they are found in the recording without a clock. */
+export class Scenes {
+  #scenes = [];
+
+  /** `own` is the broadcaster's key in PEOPLE. */
+  constructor(page, own, node, channel) {
+    Object.assign(this, { page, own, node, channel });
+  }
+
+  #setTone(hz) {
+    return this.page.evaluate((value) => (window.tone.frequency.value = value), hz);
+  }
+
+  /** The recording must have just these other people, and with `large` that one the largest. */
+  async record(title, { heard, seen, large }) {
+    const hz = MARKS_HZ[this.#scenes.length];
+    this.#scenes.push({ title, hz, heard, seen, large });
+    await this.#setTone(hz);
+    await storesMore(this.node, this.channel, 2);
+    await this.#setTone(PEOPLE[this.own].hz);
+  }
+
+  async check(t, url) {
+    const all = await windowsOf(url);
+    for (const scene of this.#scenes) {
+      const marked = all.filter(({ samples }) => amplitudeOf(samples, scene.hz) > PRESENT);
+      const windows = marked.slice(1, -1);
+      assert.ok(windows.length >= 3, `${scene.title}: the recording has ${windows.length} windows`);
+      for (const name of Object.keys(PEOPLE)) this.#checkPerson(t, scene, windows, name);
+    }
+  }
+
+  /** Somebody who is expected must be there most of the time, and anybody else never. */
+  #checkPerson(t, { title, heard, seen, large }, windows, name) {
+    const { hz, colour } = PEOPLE[name];
+    const sorted = (measure) => windows.map(measure).sort((a, b) => a - b);
+    const middle = Math.floor(windows.length / 2);
+    const levels = sorted(({ samples }) => amplitudeOf(samples, hz));
+    const areas = sorted(({ pixels }) => pixelsOf(pixels, colour));
+    const tone = `tone ${levels[middle].toFixed(4)} (at most ${levels.at(-1).toFixed(4)})`;
+    const found = `${title}: ${name} has ${tone}, ${areas[middle]} pixels (${areas.at(-1)})`;
+    t.diagnostic(found);
+    if (name === large) assert.ok(areas[middle] > (THUMBNAIL.width * THUMBNAIL.height) / 2, found);
+    if (name === this.own) return assert.ok(areas[middle] >= VISIBLE_PIXELS, found);
+    assert.ok(heard.includes(name) ? levels[middle] > PRESENT : levels.at(-1) < AUDIBLE, found);
+    assert.ok(seen.includes(name) ? areas[middle] >= VISIBLE_PIXELS : areas.at(-1) === 0, found);
+  }
+}
