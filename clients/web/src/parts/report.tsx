@@ -1,14 +1,18 @@
 // Tells the staff that something is wrong with a channel, a broadcast or a clip.
 import { useState } from 'preact/hooks';
-import { expectedUser } from '../app/session';
 import { toast } from '../app/toast';
-import { t } from '../text';
+import { t, withTexts } from '../text';
 import { Dialog } from './dialog';
-import { Field } from './field';
-import { Form } from './form';
 import { Icon } from './icon';
+import { later } from './later';
+import type { Subject } from './report_form';
 
-export function ReportButton(about: { channel: string; broadcast?: string; clip?: string }) {
+const ReportForm = later(
+  async () => (await withTexts('report_form', import('./report_form'))).ReportForm,
+  () => <p class="muted">{t.loading}</p>,
+);
+
+export function ReportButton(about: Subject) {
   const [isOpen, open] = useState(false);
   const done = () => {
     toast(t.reported);
@@ -27,14 +31,7 @@ export function ReportButton(about: { channel: string; broadcast?: string; clip?
       </button>
       {isOpen && (
         <Dialog title={t.report} close={() => open(false)}>
-          <Form
-            path={expectedUser() === undefined ? '/api/reports/anonymous' : '/api/reports'}
-            fixed={about}
-            button={t.send}
-            done={done}
-          >
-            <Field label={t.reportWhy} name="reason" dir="auto" required autofocus />
-          </Form>
+          <ReportForm about={about} done={done} />
         </Dialog>
       )}
     </>
