@@ -66,7 +66,10 @@ static int warn_owner(void *data, const struct lifecycle_channel *live)
         return 0;
     }
     (void)snprintf(path, sizeof(path), "/-/go-live/%s", live->name);
-    const struct problem_notice notice = {keys[warning.kind], live->name, path, warning.full_in_s};
+    const struct problem_notice notice = {.key = keys[warning.kind],
+                                          .name = live->name,
+                                          .path = path,
+                                          .full_in_s = warning.full_in_s};
     const struct channel_owner owner = channel_owner_of(a->api->node, live->name);
     problem_notices_offer(&a->api->notifier->notices, &notice, owner.name);
     return 0;

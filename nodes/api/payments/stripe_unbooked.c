@@ -122,7 +122,8 @@ const struct endpoint api_payments_unbooked[] = {
 static void tell_operators(struct api_request *req)
 {
     const char *id = req->task->stored.subject;
-    const struct problem_notice notice = {"eventUnbooked", id, "/-/admin/payments", -1};
+    const struct problem_notice notice = {
+        .key = "eventUnbooked", .name = id, .path = "/-/admin/payments", .full_in_s = -1};
     struct listing first = {json_array(), TOLD_MAX};
     (void)tasks_each(req->views, TASK_FETCH_PAYMENTS, list_task, &first);
     for (size_t i = 0; i < json_array_size(first.events); i++) {
