@@ -48,6 +48,7 @@ run_lint() {
         tests/e2e/node_modules/.bin/tsc --project bench/uptime &&
             tests/e2e/node_modules/.bin/tsc --project bench/picture &&
             tests/e2e/node_modules/.bin/tsc --project bench/budget &&
+            tests/e2e/node_modules/.bin/tsc --project bench/stage &&
             tests/e2e/node_modules/.bin/tsc --project bench/captions
         ;;
     comparison-types) tests/e2e/node_modules/.bin/tsc --project tests/e2e/release/comparison ;;

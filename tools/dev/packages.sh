@@ -65,7 +65,7 @@ declare -A PACKAGES=(
         chromium-headless-shell faketime xz-utils zstd kcat zip jq"
     [e2e]="chromium firefox-esr
         pebble apache2 caddy varnish e2fsprogs mount git irssi prometheus groff-base strace
-        libffmpeg-nvenc-dev libva-dev busybox
+        libffmpeg-nvenc-dev libva-dev busybox tcpdump
         python3-confluent-kafka python3-kafka haproxy iptables python3-gi gir1.2-gst-rtsp-server-1.0
         gstreamer1.0-libav gstreamer1.0-plugins-good gstreamer1.0-plugins-bad
         gstreamer1.0-plugins-ugly pocketsphinx pocketsphinx-en-us pocketsphinx-testdata"
@@ -78,6 +78,7 @@ declare -A PACKAGES=(
     [jepsen]="iptables e2fsprogs iproute2 mount util-linux ffmpeg strace faketime
         libnetfilter-queue-dev librdkafka-dev"
     [obs]="obs-studio obs-plugins xvfb libgl1-mesa-dri"
+    [stage]="pulseaudio pulseaudio-utils firefox-esr"
     [players]="mpv vlc-bin vlc-plugin-base streamlink gstreamer1.0-tools gstreamer1.0-libav
         gstreamer1.0-plugins-base gstreamer1.0-plugins-good gstreamer1.0-plugins-bad"
     [bench]="curl iptables e2fsprogs iproute2 nginx libnginx-mod-rtmp libnginx-mod-nchan nats-server

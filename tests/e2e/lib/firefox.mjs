@@ -3,7 +3,8 @@ import puppeteer from 'puppeteer-core';
 import { WAIT_LIMIT_MS, browserPath } from './browser.mjs';
 import { publicName } from './names.mjs';
 
-export function startFirefox(preferences = {}) {
+/** `options` are Puppeteer's. */
+export function startFirefox(preferences = {}, options = {}) {
   return puppeteer.launch({
     browser: 'firefox',
     executablePath: process.env.FIREFOX ?? browserPath('firefox-esr'),
@@ -17,5 +18,6 @@ export function startFirefox(preferences = {}) {
       'network.dns.localDomains': publicName('live'),
       ...preferences,
     },
+    ...options,
   });
 }

@@ -1,0 +1,103 @@
+// From mouth to ear, through the stage and directly. The calls take turns in the same browsers.
+import assert from 'node:assert/strict';
+import { print, range } from '../../bench/lib/run.mjs';
+import { sleep } from '../../tests/e2e/lib/cluster.mjs';
+import { blockUdp } from '../../tests/e2e/stage/machines.mjs';
+import { pairsOf } from '../../tests/e2e/stage/observer.mjs';
+import { callDirectly } from './direct.mjs';
+import { chooseCases, median, printSpread, type Settings } from './figures.mjs';
+import { type Rig, type Sources, withRig } from './rig.mjs';
+import { Show } from './show.mjs';
+import { earOf, mouthOf } from './sound.mjs';
+import { AMPLITUDE, PITCHES_HZ } from './tones.mjs';
+
+interface Line {
+  loss: number;
+  blocksUdp?: boolean;
+}
+
+const LINES: Record<string, Line> = {
+  loss0: { loss: 0 },
+  loss1: { loss: 0.01 },
+  loss3: { loss: 0.03 },
+  tcp: { loss: 0.01, blocksUdp: true },
+};
+const SOURCES: Sources = { voice: 'mouth', hasNoise: false };
+const SEATS = [0, 1];
+/** It is no multiple of a packet's length, so the tones begin anywhere in their packets. */
+const PERIOD_MS = 1003;
+const TONE_MS = 120;
+/** Jitter buffers adapt meanwhile. */
+const SETTLE_S = 6;
+
+/** The two people take turns, because browsers suppress a voice that looks like an echo. */
+function sampleAt(channel: number, ms: number): number {
+  const seat = SEATS.find((one) => mouthOf(one) === channel) ?? 0;
+  if ((ms + (seat * PERIOD_MS) / 2) % PERIOD_MS >= TONE_MS) return 0;
+  return AMPLITUDE * Math.sin((2 * Math.PI * PITCHES_HZ[seat] * ms) / 1000);
+}
+
+/** The delay of each tone, in both directions. It is infinite for a tone that was not heard. */
+async function measureTones({ sound }: Rig, seconds: number): Promise<number[]> {
+  const player = sound.play(SETTLE_S + seconds + 2, SEATS.map(mouthOf), sampleAt);
+  await sleep(1000 * SETTLE_S);
+  const tape = await sound.record();
+  await sleep(1000 * seconds + PERIOD_MS);
+  tape.stop();
+  player.kill();
+  return SEATS.flatMap((seat) => {
+    const starts = (channel: number) =>
+      tape.spans(channel, PITCHES_HZ[seat], TONE_MS).map(({ fromMs }) => fromMs);
+    const heard = starts(earOf(1 - seat));
+    const whole = starts(mouthOf(seat)).slice(1);
+    return whole
+      .filter((atMs) => atMs + PERIOD_MS < tape.endMs)
+      .map((atMs) => (heard.find((ms) => ms > atMs && ms < atMs + PERIOD_MS) ?? Infinity) - atMs);
+  });
+}
+
+async function throughStage(rig: Rig, line: Line, seconds: number): Promise<number[]> {
+  const unblock = line.blocksUdp ? blockUdp(rig.seats[1].machine) : undefined;
+  const show = await Show.open(rig, SOURCES);
+  const speaker = await show.putOnAir(rig.seats[1]);
+  const delays = await measureTones(rig, seconds);
+  const [{ remote }] = await pairsOf(speaker.page);
+  assert.equal(remote.protocol, line.blocksUdp ? 'tcp' : 'udp');
+  await show.close();
+  unblock?.();
+  return delays;
+}
+
+async function directly(rig: Rig, seconds: number): Promise<number[]> {
+  const pages = await Promise.all(rig.seats.map((seat) => seat.newPage(SOURCES)));
+  for (const page of pages) await page.goto(`${rig.cluster.nodes[0].http}/healthz`);
+  await callDirectly(pages[0], pages[1]);
+  const delays = await measureTones(rig, seconds);
+  for (const page of pages) await page.context().close();
+  return delays;
+}
+
+function printCalls(name: string, calls: number[][]): void {
+  printSpread(`delay_${name}`, calls.flat(), 'ms');
+  console.log(`# each call's median: ${calls.map((call) => median(call).toFixed(0)).join(' ')}`);
+}
+
+export function measureDelay(settings: Settings): Promise<void> {
+  const { seconds = 15, rounds = 3 } = settings;
+  return withRig({ people: 2 }, async (rig) => {
+    for (const [name, line] of chooseCases(LINES, settings)) {
+      const repairs = rig.seats.map(({ link }) => link.lose(line.loss));
+      const stage: number[][] = [];
+      const direct: number[][] = [];
+      for (const round of range(rounds)) {
+        stage[round] = await throughStage(rig, line, seconds);
+        if (!line.blocksUdp) direct[round] = await directly(rig, seconds);
+      }
+      for (const repair of repairs) repair();
+      printCalls(`${name}_stage`, stage);
+      if (line.blocksUdp) continue;
+      printCalls(`${name}_direct`, direct);
+      print(`delay_${name}_added`, median(stage.flat()) - median(direct.flat()), 'ms');
+    }
+  });
+}
