@@ -174,6 +174,7 @@ struct roster_member *roster_describe(struct roster *r, const struct roster_memb
         return NULL;
     }
     const unsigned index = roster_side_of(pair, m);
+    assert(index < ROSTER_SIDES);
     struct roster_side *own = &pair->sides[index];
     const struct roster_side *other = &pair->sides[ROSTER_SIDES - 1 - index];
     if (is_described(own) || (index == ROSTER_ANSWERER && !is_described(other))) {
