@@ -250,7 +250,7 @@ export class ChatPanel {
   }
 
   private async showInvitation(): Promise<void> {
-    const { invitationLink } = await withTexts('stageInvitation', import('./invitation'));
+    const { invitationLink } = await withTexts('invited_to_stage', import('./invited_to_stage'));
     const link = await invitationLink(this.room);
     if (link) this.lines.system(link);
   }
