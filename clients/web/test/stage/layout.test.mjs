@@ -1,10 +1,9 @@
-// Where a stage's people appear in the mix, and which time its pictures get.
+// Where a stage's people appear in the mix.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { load } from '../load.mjs';
 
 const { boxesFor, place } = await load('studio/capture/layout');
-const { DeviceClock, timeBeside } = await load('studio/capture/device_clock');
 
 const SIZE = { width: 1280, height: 720 };
 const WHOLE = { x: 0, y: 0, ...SIZE };
@@ -53,19 +52,3 @@ test('a camera is cut to fill its tile, but a screen and an upright phone stay w
   assert.deepEqual(place(upright, WHOLE, true).from, { x: 0, y: 0, ...upright });
 });
 
-test("a stage's pictures keep the time of the audio while its clock recovers from a stall", () => {
-  const clock = new DeviceClock();
-  let worstLagMs = 0;
-  for (let block = 0; block < 300; block++) {
-    const pageMs = block * 20 + (block >= 100 ? 300 : 0);
-    const audioMs = clock.map(block * 20, pageMs);
-    worstLagMs = Math.max(worstLagMs, pageMs - audioMs);
-    assert.ok(Math.abs(timeBeside(audioMs, pageMs) - audioMs) <= 20);
-  }
-  assert.equal(worstLagMs, 300);
-});
-
-test("a stage's pictures continue when the audio has stopped or has never started", () => {
-  assert.equal(timeBeside(1000, 2000), 2000);
-  assert.equal(timeBeside(-Infinity, 2000), 2000);
-});

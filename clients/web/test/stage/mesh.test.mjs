@@ -140,14 +140,13 @@ test('muting, going backstage and removal silence a person with the state itself
 test('a person has video while frames arrive from a camera, and while away', async () => {
   const { mesh, wait } = await start([pair('b', 2)]);
   const { hasVideo } = mesh.peers.value.get(2);
-  const stats = { type: 'inbound-rtp', framesDecoded: 0 };
+  let framesDecoded = 0;
   const show = async (more, pairs, ms) => {
     mesh.setState(stage(1, [person(1), person(2, 'on_air', more)], pairs));
-    stats.framesDecoded++;
+    connections[0].stats = [{ type: 'inbound-rtp', kind: 'video', framesDecoded: ++framesDecoded }];
     await wait(ms);
     return hasVideo.value;
   };
-  connections[0].stats = [stats];
   connections[0].become('connected');
   assert.equal(await show({}, [pair('b', 2)], 1000), true);
   assert.equal(await show({ camera: false }, [pair('b', 2)], 1000), false);

@@ -90,6 +90,19 @@ test('after a close or `unavailable`, the next node is tried, with growing pause
   assert.deepEqual(errors, []);
 });
 
+test('beside a node that hangs, the next is tried, and only the first to open says hello', () => {
+  const { socket, wait } = connect();
+  sockets[0].onclose();
+  wait(4000);
+  assert.equal(hosts(), 'aba');
+  sockets[2].accept();
+  assert.deepEqual([sockets[1].readyState, sockets[1].sent], [3, []]);
+  assert.equal(socket.connection.value, 'connected');
+  sockets[2].onclose();
+  wait(1000);
+  assert.equal(hosts(), 'ababa');
+});
+
 test('a final error ends the talk', () => {
   const { socket, errors, wait } = connect();
   sockets[0].say({ type: 'error', error: 'removed', message: '' });

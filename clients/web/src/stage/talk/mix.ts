@@ -15,6 +15,7 @@ function memberOf(talk: Talk, person: Person): Member {
     name,
     isLocal: false,
     stream: peer?.stream.value,
+    playout: peer?.playout.value,
     isAudible: !person.muted,
     showsVideo: !!peer?.hasVideo.value,
   };

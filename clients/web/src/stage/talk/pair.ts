@@ -1,8 +1,10 @@
 // One RTCPeerConnection with another page, through the node. It is negotiated once. After a
 // failure, the room replaces the whole pair.
+import type { Playout } from '../../studio/capture/lip_sync';
 import { Budget, REPORT_MS, encodingFor, type PathReport, type VideoSize } from './budget';
 import { credentialsOf, forPeer, fromPeer, type Path } from './descriptions';
 import { SOURCE_ID, type PairState, type StageState, type ToNode } from './messages';
+import { playoutOf, type Inbound } from './playout';
 
 export interface LocalTracks {
   audio?: MediaStreamTrack;
@@ -21,10 +23,13 @@ function directionOf(own: number, peer: number): RTCRtpTransceiverDirection {
   return peer === SOURCE_ID ? 'sendonly' : 'sendrecv';
 }
 
+const framesOf = ({ video }: Inbound) => video?.framesDecoded ?? 0;
+
 export class Pair {
   readonly peer: number;
   /** The peer's audio and video. The browser keeps the tracks of one stream in sync. */
   stream?: MediaStream;
+  playout?: Playout;
   private readonly connection: RTCPeerConnection;
   private readonly path: Path;
   private readonly offers: boolean;
@@ -44,7 +49,7 @@ export class Pair {
   private unansweredMs = 0;
   private sinceReportMs = 0;
   private sinceFrameMs = 0;
-  private frames = 0;
+  private inbound: Inbound = {};
 
   constructor(
     state: PairState,
@@ -86,7 +91,7 @@ export class Pair {
   /** undefined: it is too early to tell. */
   get receivesVideo(): boolean | undefined {
     if (this.sinceFrameMs >= VIDEO_SILENCE_MS) return false;
-    return this.frames > 0 || undefined;
+    return framesOf(this.inbound) > 0 || undefined;
   }
 
   get holdsVideoBack(): boolean {
@@ -168,17 +173,20 @@ export class Pair {
 
   private async review(): Promise<void> {
     const report: PathReport = {};
+    const inbound: Inbound = {};
     (await this.connection.getStats()).forEach((stats) => {
       if (stats.type === 'candidate-pair' && stats.nominated) {
         report.availableBps ??= stats.availableOutgoingBitrate;
       } else if (stats.type === 'remote-inbound-rtp' && stats.kind === 'video') {
         if (stats.roundTripTime) report.roundTripMs = 1000 * stats.roundTripTime;
         report.loss = stats.fractionLost;
-      } else if (stats.type === 'inbound-rtp' && stats.framesDecoded > this.frames) {
-        this.frames = stats.framesDecoded;
-        this.sinceFrameMs = 0;
+      } else if (stats.type === 'inbound-rtp') {
+        inbound[stats.kind] = stats;
       }
     });
+    if (framesOf(inbound) > framesOf(this.inbound)) this.sinceFrameMs = 0;
+    this.playout = playoutOf(this.inbound, inbound);
+    this.inbound = inbound;
     if (this.local.video) this.budget.see(report, this.size);
     await this.limitVideo();
   }

@@ -1,6 +1,7 @@
 // What a page receives from one other person. It outlasts that person's pairs.
 import { batch, signal } from '@preact/signals';
 import { levelOf } from '../../studio/capture/level';
+import type { Playout } from '../../studio/capture/lip_sync';
 import type { Pair } from './pair';
 
 /** `away`: it has been connected before. */
@@ -14,6 +15,7 @@ export class Peer {
   readonly level = signal(0);
   /** False without a camera, and while a thin line carries only audio. Kept while away. */
   readonly hasVideo = signal(false);
+  readonly playout = signal<Playout | undefined>(undefined);
   /** The browser plays audio only after a click. */
   isBlocked = false;
   /** As the room says. A camera that is switched off still sends black frames. */
@@ -39,6 +41,7 @@ export class Peer {
       this.link.value = 'connected';
       this.level.value = this.player.muted ? 0 : levelOf(pair.amplitude);
       this.hasVideo.value = this.hasCamera && (pair.receivesVideo ?? this.hasVideo.peek());
+      this.playout.value = pair.playout;
       if (!pair.stream || pair.stream === this.stream.peek()) return;
       this.stream.value = pair.stream;
       this.player.srcObject = new MediaStream(pair.stream.getAudioTracks());

@@ -25,18 +25,33 @@ export interface Listener {
 
 const PING_MS = 1000;
 const SILENCE_MS = 2500;
-/** For the handshakes, and for the node's search for the room. */
-const FIRST_MESSAGE_MS = 5000;
+/** For the handshakes, and again for the node's search for the room. */
+const OPEN_MS = 5000;
+/** A node that hangs refuses nothing, so the next one is tried beside it after this time. */
+const STAGGER_MS = 700;
 const RETRY_MS = 200;
 const RETRY_MAX_MS = 2000;
 
+interface Attempt {
+  socket: WebSocket;
+  /** Until the node is given up. */
+  leftMs: number;
+}
+
+function drop({ socket }: Attempt): void {
+  socket.onopen = socket.onmessage = socket.onclose = null;
+  socket.close();
+}
+
 export class StageSocket {
   readonly connection = signal<Connection>('connecting');
-  private socket?: WebSocket;
-  private origin: string;
+  /** By origin. Only the first that opens says hello, because a second would replace it. */
+  private readonly attempts = new Map<string, Attempt>();
+  private chosen?: Attempt;
+  /** The one that was tried or chosen last. */
+  private origin = location.origin;
   private failures = 0;
-  /** Until the node is given up, or, without a socket, until the next one is tried. */
-  private leftMs = 0;
+  private nextAttemptMs = 0;
   private sincePingMs = 0;
 
   constructor(
@@ -44,56 +59,69 @@ export class StageSocket {
     private readonly role: Role,
     private readonly listener: Listener,
   ) {
-    this.origin = location.origin;
-    if (nodes.trusted().includes(nodes.origin()) && this.mayUse(nodes.origin())) {
-      this.origin = nodes.origin();
-    }
-    this.open();
+    const current = nodes.origin();
+    const hasLogIn = role.as !== 'host' || passFor(current) !== undefined;
+    this.open(hasLogIn && nodes.trusted().includes(current) ? current : location.origin);
   }
 
   /** The message is dropped while no socket is open. */
   send(message: ToNode): void {
-    if (this.socket?.readyState === WebSocket.OPEN) this.socket.send(JSON.stringify(message));
+    const socket = this.chosen?.socket;
+    if (socket?.readyState === WebSocket.OPEN) socket.send(JSON.stringify(message));
   }
 
   tick(passedMs: number): void {
     if (this.connection.peek() === 'ended') return;
-    this.leftMs -= passedMs;
+    this.nextAttemptMs -= passedMs;
     this.sincePingMs += passedMs;
-    if (this.leftMs <= 0) return this.socket ? this.fail() : this.open();
+    for (const [origin, attempt] of this.attempts) {
+      attempt.leftMs -= passedMs;
+      if (attempt.leftMs <= 0) this.fail(origin);
+    }
+    if (!this.chosen && this.nextAttemptMs <= 0) {
+      this.open(originAfter(this.origin, this.role.as === 'host'));
+    }
     if (this.sincePingMs < PING_MS) return;
     this.sincePingMs = 0;
     this.send({ type: 'ping' });
   }
 
   close(): void {
-    this.drop();
+    this.attempts.forEach(drop);
+    this.attempts.clear();
+    this.chosen = undefined;
     this.connection.value = 'ended';
   }
 
-  private mayUse(origin: string): boolean {
-    return this.role.as !== 'host' || passFor(origin) !== undefined;
-  }
-
-  private open(): void {
-    const { origin, role } = this;
+  private open(origin: string): void {
+    this.origin = origin;
+    this.nextAttemptMs = STAGGER_MS;
+    if (this.attempts.has(origin)) return;
     const query = new URLSearchParams({ channel: this.channel });
     const socket = new WebSocket(`${origin.replace('http', 'ws')}/api/stage?${query}`, PROTOCOL);
-    this.socket = socket;
-    this.leftMs = FIRST_MESSAGE_MS;
-    socket.onopen = () => {
-      this.send({
-        type: 'hello',
-        ...role,
-        token: role.as === 'host' ? passFor(origin) : undefined,
-      });
+    const attempt = { socket, leftMs: OPEN_MS };
+    this.attempts.set(origin, attempt);
+    socket.onopen = () => this.choose(origin, attempt);
+    socket.onmessage = ({ data }) => {
+      attempt.leftMs = SILENCE_MS;
+      this.receive(JSON.parse(data) as FromNode);
     };
-    socket.onmessage = ({ data }) => this.receive(JSON.parse(data) as FromNode);
-    socket.onclose = () => this.fail();
+    socket.onclose = () => this.fail(origin);
+  }
+
+  private choose(origin: string, attempt: Attempt): void {
+    const { role } = this;
+    this.attempts.delete(origin);
+    this.attempts.forEach(drop);
+    this.attempts.clear();
+    this.attempts.set(origin, attempt);
+    this.chosen = attempt;
+    this.origin = origin;
+    attempt.leftMs = OPEN_MS;
+    this.send({ type: 'hello', ...role, token: role.as === 'host' ? passFor(origin) : undefined });
   }
 
   private receive(message: FromNode): void {
-    this.leftMs = SILENCE_MS;
     if (message.type === 'stage') {
       this.failures = 0;
       this.connection.value = 'connected';
@@ -102,24 +130,17 @@ export class StageSocket {
       this.listener.onDescription(message.pair, message.sdp);
     } else if (message.type === 'error') {
       const error = FINAL_ERRORS.find((final) => final === message.error);
-      if (!error) return this.fail();
+      if (!error) return this.fail(this.origin);
       this.close();
       this.listener.onFinalError({ error, message: message.message });
     }
   }
 
-  private fail(): void {
-    this.drop();
+  private fail(origin: string): void {
+    drop(this.attempts.get(origin)!);
+    this.attempts.delete(origin);
+    this.chosen = undefined;
     if (this.connection.peek() === 'connected') this.connection.value = 'reconnecting';
-    this.origin = originAfter(this.origin, this.role.as === 'host');
-    this.leftMs = Math.min(RETRY_MS * this.failures++, RETRY_MAX_MS);
-  }
-
-  private drop(): void {
-    const { socket } = this;
-    if (!socket) return;
-    this.socket = undefined;
-    socket.onopen = socket.onmessage = socket.onclose = null;
-    socket.close();
+    this.nextAttemptMs = Math.min(RETRY_MS * this.failures++, RETRY_MAX_MS);
   }
 }

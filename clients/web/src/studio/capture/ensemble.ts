@@ -1,7 +1,8 @@
 // The people of a stage in the studio's picture and audio.
+import { Feed } from './feed';
 import { boxesFor, type Box } from './layout';
+import type { Playout } from './lip_sync';
 import type { Mixer } from './mixer';
-import { picturesOf, type Picture, type Pictures } from './pictures';
 import type { Director, Scene } from './scene';
 import { drawCard, drawLabel, drawPicture } from './tiles';
 
@@ -11,51 +12,12 @@ interface RemoteMember {
   isLocal: false;
   /** Audio and video of one connection, which the browser keeps in sync. */
   stream?: MediaStream;
+  playout?: Playout;
   isAudible: boolean;
   showsVideo: boolean;
 }
 
 export type Member = RemoteMember | { id: number; name: string; isLocal: true };
-
-function copyOf({ image, width, height }: Picture): Picture {
-  const canvas = Object.assign(document.createElement('canvas'), { width, height });
-  canvas.getContext('2d')!.drawImage(image, 0, 0, width, height);
-  return { image: canvas, width, height };
-}
-
-/** One remote person's inputs. The last frame stays until a new stream has delivered one. */
-class Feed {
-  private stream?: MediaStream;
-  private audible?: MediaStream;
-  private pictures?: Pictures;
-  private still?: Picture;
-
-  constructor(
-    private readonly mixer: Mixer,
-    private readonly inputName: string,
-  ) {}
-
-  set(stream: MediaStream | undefined, isAudible: boolean): void {
-    const audible = isAudible ? stream : undefined;
-    if (audible !== this.audible) this.mixer.setInput(this.inputName, audible);
-    this.audible = audible;
-    if (stream === this.stream) return;
-    const last = stream && this.pictures?.newest();
-    if (last) this.still = copyOf(last);
-    const track = stream?.getVideoTracks()[0];
-    this.stream = stream;
-    this.pictures?.close();
-    this.pictures = track && picturesOf(track, () => undefined);
-  }
-
-  newest(): Picture | undefined {
-    return this.pictures?.newest() ?? this.still;
-  }
-
-  close(): void {
-    this.set(undefined, false);
-  }
-}
 
 export class Ensemble implements Director {
   private readonly feeds = new Map<number, Feed>();
@@ -67,6 +29,7 @@ export class Ensemble implements Director {
     private readonly mixer: Mixer,
   ) {
     scene.director = this;
+    mixer.dropsBacklog = true;
   }
 
   /** `featuredId` names the large picture. If that person is not a member, all are equal. */
@@ -84,12 +47,15 @@ export class Ensemble implements Director {
       const feed = this.feeds.get(member.id) ?? new Feed(this.mixer, `speaker ${member.id}`);
       this.feeds.set(member.id, feed);
       feed.set(member.stream, member.isAudible);
+      feed.align(member.playout);
     }
   }
 
   close(): void {
     this.set([], undefined);
-    if (this.scene.director === this) this.scene.director = undefined;
+    if (this.scene.director !== this) return;
+    this.scene.director = undefined;
+    this.mixer.dropsBacklog = false;
   }
 
   nowMs(): number {
@@ -112,7 +78,7 @@ export class Ensemble implements Director {
   }
 
   private drawRemote(pen: CanvasRenderingContext2D, member: RemoteMember, box: Box): boolean {
-    const picture = member.showsVideo ? this.feeds.get(member.id)?.newest() : undefined;
+    const picture = member.showsVideo ? this.feeds.get(member.id)?.due(box) : undefined;
     if (picture) drawPicture(pen, picture, box, true);
     return picture !== undefined;
   }

@@ -2,10 +2,18 @@
 import { signal } from '@preact/signals';
 import { DeviceClock, timeBeside } from './device_clock';
 import { levelOf } from './level';
+import { SHIFT_MAX_MS, StallWatch } from './lip_sync';
 import { BLOCK_MS, CHANNELS, SAMPLE_RATE, type SoundBlock } from './sound_block';
 import tapUrl from './tap?worker&url';
 
 const METER_BLOCKS = 5;
+/** A changing delay bends the pitch, so it changes slowly. */
+const DELAY_CHANGE_S = 3;
+
+interface Input {
+  source: MediaStreamAudioSourceNode;
+  delay?: DelayNode;
+}
 
 /** Firefox 140 connects devices only to a context at the sound card's rate. */
 function openContext(): AudioContext {
@@ -25,13 +33,19 @@ export class Mixer {
   /** From 0 to 100. */
   readonly level = signal(0);
   onSound?: (samples: SoundBlock['samples'], atMs: number) => void;
+  /**
+   * While the context stalls, Chromium queues the inputs' audio, which then stays late. With this,
+   * the queues are dropped.
+   */
+  dropsBacklog = false;
   private readonly context = openContext();
   private readonly bus = new GainNode(this.context, {
     channelCount: CHANNELS,
     channelCountMode: 'explicit',
   });
   private readonly clock = new DeviceClock();
-  private readonly inputs = new Map<string, AudioNode>();
+  private readonly inputs = new Map<string, Input>();
+  private readonly stalls = new StallWatch();
   private blocks = 0;
   private peak = 0;
   /** From the context's time to the time that its blocks get. */
@@ -40,6 +54,10 @@ export class Mixer {
   /** False if the browser keeps the context suspended, as Firefox does without a sound output. */
   get hasStarted(): boolean {
     return this.blocks > 0;
+  }
+
+  get outputLatencyMs(): number {
+    return 1000 * (this.context.outputLatency ?? 0);
   }
 
   async start(): Promise<void> {
@@ -57,12 +75,26 @@ export class Mixer {
   }
 
   setInput(name: string, stream: MediaStream | undefined): void {
-    this.inputs.get(name)?.disconnect();
+    const old = this.inputs.get(name);
+    old?.source.disconnect();
+    old?.delay?.disconnect();
     this.inputs.delete(name);
     if (!stream?.getAudioTracks().length) return;
-    const input = this.context.createMediaStreamSource(stream);
-    input.connect(this.bus);
-    this.inputs.set(name, input);
+    const source = this.context.createMediaStreamSource(stream);
+    source.connect(this.bus);
+    this.inputs.set(name, { source });
+  }
+
+  /** Up to SHIFT_MAX_MS. */
+  delayInput(name: string, delayMs: number): void {
+    const input = this.inputs.get(name);
+    if (!input || (!input.delay && delayMs === 0)) return;
+    if (!input.delay) {
+      input.delay = new DelayNode(this.context, { maxDelayTime: SHIFT_MAX_MS / 1000 });
+      input.source.disconnect();
+      input.source.connect(input.delay).connect(this.bus);
+    }
+    input.delay.delayTime.setTargetAtTime(delayMs / 1000, this.context.currentTime, DELAY_CHANGE_S);
   }
 
   /** The time that the audio which is being mixed now will get. */
@@ -80,10 +112,19 @@ export class Mixer {
     void this.context.close();
   }
 
+  private dropBacklog(): void {
+    for (const input of this.inputs.values()) {
+      input.source.disconnect();
+      input.source = this.context.createMediaStreamSource(input.source.mediaStream);
+      input.source.connect(input.delay ?? this.bus);
+    }
+  }
+
   private take({ samples, dateMs, contextMs }: SoundBlock): void {
     const startedMs = performance.now() - Math.max(0, Date.now() - dateMs) - BLOCK_MS;
     const atMs = this.clock.map(this.blocks++ * BLOCK_MS, startedMs);
     this.contextOffsetMs = atMs + BLOCK_MS - contextMs;
+    if (this.stalls.see(startedMs - contextMs) && this.dropsBacklog) this.dropBacklog();
     this.onSound?.(samples, atMs);
     for (const sample of samples) this.peak = Math.max(this.peak, Math.abs(sample));
     if (this.blocks % METER_BLOCKS !== 0) return;
