@@ -51,4 +51,3 @@ test('a camera is cut to fill its tile, but a screen and an upright phone stay w
   const upright = { width: 720, height: 1280 };
   assert.deepEqual(place(upright, WHOLE, true).from, { x: 0, y: 0, ...upright });
 });
-
