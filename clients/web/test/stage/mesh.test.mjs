@@ -209,6 +209,20 @@ test('the port is named after 5 s without an answer, until a pair reaches the no
   assert.equal(mesh.closedPort.value, undefined);
 });
 
+test('a person who does not connect within 5 s, though this page does, is cut off', async () => {
+  const { mesh, wait } = await start([pair('b', 2)]);
+  const { isCutOff } = mesh.peers.value.get(2);
+  await wait(6000);
+  connections[0].iceConnectionState = 'connected';
+  await wait(4500);
+  assert.equal(isCutOff.value, false);
+  await wait(600);
+  assert.equal(isCutOff.value, true);
+  connections[0].become('connected');
+  await wait(100);
+  assert.equal(isCutOff.value, false);
+});
+
 test('a short interruption is waited out, and a long one restarts only that pair', async () => {
   const { wait, restarts } = await start([pair('a', 0), pair('b', 2)]);
   for (const connection of connections) connection.become('connected');

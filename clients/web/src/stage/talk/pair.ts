@@ -47,6 +47,7 @@ export class Pair {
   private isReviewing = false;
   private downMs = 0;
   private unansweredMs = 0;
+  private aloneMs = 0;
   private sinceReportMs = 0;
   private sinceFrameMs = 0;
   private inbound: Inbound = {};
@@ -81,6 +82,11 @@ export class Pair {
 
   get findsPortClosed(): boolean {
     return this.unansweredMs >= PORT_MS;
+  }
+
+  /** This page reaches the node, so the peer probably can't. */
+  get findsPeerCutOff(): boolean {
+    return this.aloneMs >= PORT_MS;
   }
 
   get hasFailed(): boolean {
@@ -124,6 +130,7 @@ export class Pair {
     this.downMs = isConnected ? 0 : this.downMs + passedMs;
     const isChecking = !!this.connection.remoteDescription && !this.hasConnected;
     this.unansweredMs = isChecking && !this.reachesNode ? this.unansweredMs + passedMs : 0;
+    this.aloneMs = isChecking && this.reachesNode ? this.aloneMs + passedMs : 0;
     if (isConnected) this.sinceFrameMs += passedMs;
     this.sinceReportMs += passedMs;
     if (!isConnected || this.isReviewing || this.sinceReportMs < REPORT_MS) return;

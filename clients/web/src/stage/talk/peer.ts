@@ -15,6 +15,8 @@ export class Peer {
   readonly level = signal(0);
   /** False without a camera, and while a thin line carries only audio. Kept while away. */
   readonly hasVideo = signal(false);
+  /** This page has reached the node for 5 s, but the person has not. Set until they connect. */
+  readonly isCutOff = signal(false);
   readonly playout = signal<Playout | undefined>(undefined);
   /** The browser plays audio only after a click. */
   isBlocked = false;
@@ -35,10 +37,12 @@ export class Peer {
     batch(() => {
       if (!pair?.isConnected) {
         if (this.link.peek() === 'connected') this.link.value = 'away';
+        if (pair?.findsPeerCutOff) this.isCutOff.value = true;
         this.level.value = 0;
         return;
       }
       this.link.value = 'connected';
+      this.isCutOff.value = false;
       this.level.value = this.player.muted ? 0 : levelOf(pair.amplitude);
       this.hasVideo.value = this.hasCamera && (pair.receivesVideo ?? this.hasVideo.peek());
       this.playout.value = pair.playout;
