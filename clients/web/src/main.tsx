@@ -11,7 +11,6 @@ import './style/stage.css';
 import './style/chat.css';
 import './style/community.css';
 import './style/screens.css';
-import './style/home.css';
 import './style/look.css';
 import './style/schedule.css';
 import './style/paywall.css';

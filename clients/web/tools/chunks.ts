@@ -3,7 +3,7 @@ import type { Rollup } from 'vite';
 
 /** A group also has what its modules import, unless the main script or an earlier group has it. */
 const GROUPS: Record<string, RegExp> = {
-  lists: /\/src\/parts\/(cards|later|empty|list|sliced_rows|tabs)\.tsx$/,
+  lists: /\/src\/parts\/(cards_loading|later|empty|list|sliced_rows|tabs)\.tsx$/,
   forms: /\/src\/parts\/(form|field|dialog)\.tsx$/,
 };
 

@@ -4,7 +4,7 @@ import { useLoaded } from '../app/hooks';
 import { toast } from '../app/toast';
 import { ask, type Subscription } from '../net/api';
 import { siteTime } from '../net/clock';
-import { CardsLoading } from '../parts/cards';
+import { CardsLoading } from '../parts/cards_loading';
 import { Pebble } from '../parts/pebble';
 import { explain } from '../parts/problem';
 import { SlicedRows } from '../parts/sliced_rows';

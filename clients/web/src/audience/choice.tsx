@@ -1,7 +1,7 @@
 // The owner's choice of who may watch one video.
 import { useLoaded } from '../app/hooks';
 import { askUnchecked, type AudienceSettings } from '../net/api';
-import { CardsLoading } from '../parts/cards';
+import { CardsLoading } from '../parts/cards_loading';
 import { CustomForm } from '../parts/form';
 import { Problem } from '../parts/problem';
 import { useAudienceFields } from './fields';

@@ -8,7 +8,7 @@ import {
   type ChannelForm,
   type Result,
 } from '../net/api';
-import { CardsLoading } from '../parts/cards';
+import { CardsLoading } from '../parts/cards_loading';
 import { SwitchField } from '../parts/field';
 import { CustomForm, Form, type Values } from '../parts/form';
 import { FormGroup } from '../parts/form_group';

@@ -9,7 +9,7 @@ import {
   type Result,
   type Transcriptions,
 } from '../net/api';
-import { CardsLoading } from '../parts/cards';
+import { CardsLoading } from '../parts/cards_loading';
 import { SelectField } from '../parts/field';
 import { CustomForm, Form } from '../parts/form';
 import { Icon } from '../parts/icon';

@@ -4,7 +4,7 @@ import { useLoaded } from '../app/hooks';
 import { money, monthName, number } from '../app/format';
 import { toast } from '../app/toast';
 import { ask, type Earnings, type EarningsEntries, type EarningsLine } from '../net/api';
-import { CardsLoading } from '../parts/cards';
+import { CardsLoading } from '../parts/cards_loading';
 import { Empty } from '../parts/empty';
 import { Icon } from '../parts/icon';
 import { explain, Problem } from '../parts/problem';

@@ -4,7 +4,7 @@ import { useLoaded } from '../app/hooks';
 import { me } from '../app/session';
 import { ask, type Artwork, type Channel, type ChannelForm } from '../net/api';
 import { onCurrent } from '../net/nodes';
-import { CardsLoading } from '../parts/cards';
+import { CardsLoading } from '../parts/cards_loading';
 import { Field } from '../parts/field';
 import { Form } from '../parts/form';
 import { PictureForm } from '../parts/picture_form';

@@ -7,7 +7,7 @@ import { Designs } from '../overlay/designs';
 import { DesignForm } from '../overlay/studio/design_form';
 import { Links } from '../overlay/studio/links';
 import { KINDS, type Kind } from '../overlay/wording';
-import { CardsLoading } from '../parts/cards';
+import { CardsLoading } from '../parts/cards_loading';
 import { Tabs } from '../parts/tabs';
 import { t } from '../text';
 import { WaitingNote } from '../upgrade/note';

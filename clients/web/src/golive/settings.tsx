@@ -1,7 +1,7 @@
 // The channel's qualities and audio tracks, and what happens when its encoder fails.
 import { useState } from 'preact/hooks';
 import type { StreamSettings } from '../net/api';
-import { CardsLoading } from '../parts/cards';
+import { CardsLoading } from '../parts/cards_loading';
 import { CopyField, Labelled, SwitchField } from '../parts/field';
 import { Form, type Values } from '../parts/form';
 import { Icon } from '../parts/icon';

@@ -4,7 +4,7 @@ import { useLoaded } from '../app/hooks';
 import { toast } from '../app/toast';
 import { mayLeave } from '../app/unsaved';
 import { ask, type GroupDetails } from '../net/api';
-import { CardsLoading } from '../parts/cards';
+import { CardsLoading } from '../parts/cards_loading';
 import { Field } from '../parts/field';
 import { Form } from '../parts/form';
 import { explain, Problem } from '../parts/problem';

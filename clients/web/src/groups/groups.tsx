@@ -4,7 +4,7 @@ import { useLoaded } from '../app/hooks';
 import { me } from '../app/session';
 import { toast } from '../app/toast';
 import { ask, type GroupList, type Memberships } from '../net/api';
-import { CardsLoading } from '../parts/cards';
+import { CardsLoading } from '../parts/cards_loading';
 import { Field } from '../parts/field';
 import { Form } from '../parts/form';
 import { explain, Problem } from '../parts/problem';

@@ -4,7 +4,8 @@ import { useLoaded, useSteady } from '../app/hooks';
 import { categoryPath } from '../app/router';
 import { useKept } from '../app/visit';
 import { categories, type Category } from '../net/api';
-import { CardsLoading, StreamCard } from '../parts/cards';
+import { StreamCard } from '../parts/cards';
+import { CardsLoading } from '../parts/cards_loading';
 import { NoAnswer } from '../parts/empty';
 import { Icon } from '../parts/icon';
 import { List } from '../parts/list';
@@ -13,6 +14,7 @@ import type { Paged } from '../parts/use_list';
 import { t } from '../text';
 import { comparable } from '../text/forms';
 import { REFRESH_MS, unlistedStreams, type Live, type Order } from './use_streams';
+import '../style/home.css';
 
 const POOLS = 8;
 

@@ -205,24 +205,3 @@ export function ClipCard({
     </article>
   );
 }
-
-/** Shapes where the cards will be. */
-export function CardsLoading({ n = 8 }: { n?: number }) {
-  return (
-    <div class="cards" role="status" aria-busy="true" aria-label={t.loading}>
-      {Array.from({ length: n }, (_, i) => (
-        <article key={i} class="card">
-          <div class="pic bed-pic" />
-          <div class="text">
-            <span class="peb s bed-pic" />
-            <div class="grow stack">
-              <span class="bed" />
-              <span class="bed half" />
-              <span class="bed half" />
-            </div>
-          </div>
-        </article>
-      ))}
-    </div>
-  );
-}

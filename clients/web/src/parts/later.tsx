@@ -2,7 +2,7 @@
 import type { FunctionComponent } from 'preact';
 import { useLoaded } from '../app/hooks';
 import { prepareWithScreens } from '../app/router';
-import { CardsLoading } from './cards';
+import { CardsLoading } from './cards_loading';
 
 export function later<Props extends object>(
   load: () => Promise<FunctionComponent<Props>>,

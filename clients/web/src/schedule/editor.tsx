@@ -3,7 +3,7 @@
 import { useMemo, useState } from 'preact/hooks';
 import { toast } from '../app/toast';
 import { ask, type ScheduledEvent } from '../net/api';
-import { CardsLoading } from '../parts/cards';
+import { CardsLoading } from '../parts/cards_loading';
 import { Dialog } from '../parts/dialog';
 import { NoAnswer } from '../parts/empty';
 import { Field, Switch, SwitchField, TextField } from '../parts/field';

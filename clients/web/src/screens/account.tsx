@@ -13,7 +13,7 @@ import { Security } from '../account/security';
 import { Subscriptions } from '../account/subscriptions';
 import { Tokens } from '../account/tokens';
 import { GroupsTab } from '../groups/tab';
-import { CardsLoading } from '../parts/cards';
+import { CardsLoading } from '../parts/cards_loading';
 import { Tabs } from '../parts/tabs';
 import { t } from '../text';
 

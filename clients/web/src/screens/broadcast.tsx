@@ -3,6 +3,7 @@ import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { useLoaded, useTitle } from '../app/hooks';
 import { clock, dateOf, hue } from '../app/format';
 import { categoryPath, type Place } from '../app/router';
+import { useEditor } from '../app/use_editor';
 import { useKept } from '../app/visit';
 import { isFinished } from '../home/position_list';
 import { loadPositions } from '../home/positions';
@@ -33,7 +34,6 @@ import { startOf } from '../text/forms';
 import { MoreVideos } from '../videos/library';
 import { editorLink, videoLink } from '../videos/links';
 import { SeriesBar, useSeries, useUpNext } from '../videos/series';
-import { useEditor } from './channel';
 
 const Captions = later(
   async () => (await withTexts('captions', import('../recording/captions'))).Captions,

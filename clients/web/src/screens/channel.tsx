@@ -7,11 +7,11 @@ import { loadChannel, useAddress } from '../app/moved';
 import { categoryPath, go, pageNamed, type Place } from '../app/router';
 import { expectedUser } from '../app/session';
 import { takeFirst } from '../app/state';
+import { useEditor } from '../app/use_editor';
 import { LiveRefused, liveRefusalOf } from '../audience/guard';
 import { isChatOff } from '../chat/off';
 import type { ChatPanel } from '../chat/panel';
 import * as api from '../net/api';
-import type { OwnRoles } from '../net/api';
 import { ChannelAvatar, channelLabel, ChannelName } from '../parts/channel_identity';
 import { Empty } from '../parts/empty';
 import { FollowButton } from '../parts/follow';
@@ -40,21 +40,6 @@ const LIVE_MS = 3000;
 const CHANNEL_MS = 30_000;
 /** People come to these for the videos, so only a stream takes the place above them. */
 const LIBRARY_TABS = ['videos', 'collections', 'clips'];
-
-/** Owners and editors manage the channel. */
-export function useEditor(name: string, owner: string | undefined): boolean {
-  const user = expectedUser();
-  const roles = useLoaded(
-    async () => (user && user !== owner ? api.ask<OwnRoles>('GET', '/api/me/roles') : null),
-    `${user} ${user === owner}`,
-  ).value;
-  return (
-    user !== undefined &&
-    (user === owner ||
-      (roles?.ok === true &&
-        roles.value.roles.some((r) => r.channel === name && r.role === 'editor')))
-  );
-}
 
 function Info({
   name,

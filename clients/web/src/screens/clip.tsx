@@ -4,6 +4,7 @@ import { useLoaded, useTitle } from '../app/hooks';
 import { go, type Place } from '../app/router';
 import { me } from '../app/session';
 import { toast } from '../app/toast';
+import { useEditor } from '../app/use_editor';
 import * as api from '../net/api';
 import { withTicket } from '../net/tickets';
 import { ChannelAvatar, ChannelName } from '../parts/channel_identity';
@@ -19,7 +20,6 @@ import { useClipPlayhead } from '../recording/playhead';
 import { t } from '../text';
 import { startOf } from '../text/forms';
 import { Transcript } from '../transcript/later';
-import { useEditor } from './channel';
 
 export default function OneClip({ name, id, query }: Place) {
   useThanks(query);

@@ -6,7 +6,7 @@ import { LiveRefused, liveRefusalOf } from '../audience/guard';
 import * as api from '../net/api';
 import type { ScheduledEvent } from '../net/api';
 import { withTicket } from '../net/tickets';
-import { CardsLoading } from '../parts/cards';
+import { CardsLoading } from '../parts/cards_loading';
 import { ChannelAvatar, ChannelName } from '../parts/channel_identity';
 import { Empty, NoAnswer } from '../parts/empty';
 import { CopyField } from '../parts/field';

@@ -7,18 +7,21 @@ import { useUser } from '../app/use_user';
 import { pageOf, sectionsOf } from '../golive/tabs';
 import { useMoney } from '../golive/use_money';
 import { ask, site, stream, type Me } from '../net/api';
-import { CardsLoading } from '../parts/cards';
+import { CardsLoading } from '../parts/cards_loading';
 import { Empty } from '../parts/empty';
 import { Icon } from '../parts/icon';
 import { later } from '../parts/later';
 import { explain } from '../parts/problem';
 import { PlainScreen, SideBarScreen } from '../parts/side_bar';
-import { CutButton } from '../recording/cut';
 import { t, withTexts } from '../text';
 import { loadTierNames } from '../tiers/offer';
 
 const FirstStepsNote = later(
   async () => (await withTexts('steps', import('../admin/steps'))).FirstStepsNote,
+  () => null,
+);
+const CutButton = later(
+  async () => (await withTexts('cut', import('../recording/cut'))).CutButton,
   () => null,
 );
 const Dashboard = later(

@@ -15,7 +15,7 @@ import { viewer } from '../home/positions';
 import { RecentClips, Shelves } from '../home/shelves';
 import { useContent } from '../home/use_content';
 import { asLive, useStreams, type Live, type Order } from '../home/use_streams';
-import { CardsLoading } from '../parts/cards';
+import { CardsLoading } from '../parts/cards_loading';
 import { Icon } from '../parts/icon';
 import { NoOperator } from '../parts/no_operator';
 import { Shelf } from '../parts/shelf';

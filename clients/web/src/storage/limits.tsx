@@ -2,7 +2,7 @@
 import { me } from '../app/session';
 import { useLimits } from '../golive/storage';
 import type { StorageUse } from '../net/api';
-import { CardsLoading } from '../parts/cards';
+import { CardsLoading } from '../parts/cards_loading';
 import { Field } from '../parts/field';
 import { Form, type Values } from '../parts/form';
 import { t } from '../text';

@@ -5,7 +5,7 @@ import { go, type Place } from '../app/router';
 import { brand } from '../brand/brand';
 import { PageList, Welcome } from '../brand/parts';
 import type { Channel } from '../net/api';
-import { CardsLoading } from '../parts/cards';
+import { CardsLoading } from '../parts/cards_loading';
 import { channelLabel } from '../parts/channel_identity';
 import { GoalBar } from '../parts/goal';
 import { LinkedText } from '../parts/linked_text';

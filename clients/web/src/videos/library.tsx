@@ -1,6 +1,7 @@
 // A channel's videos as cards.
 import type { Broadcast } from '../net/api';
-import { BroadcastCard, CardsLoading } from '../parts/cards';
+import { BroadcastCard } from '../parts/cards';
+import { CardsLoading } from '../parts/cards_loading';
 import { Empty } from '../parts/empty';
 import { List } from '../parts/list';
 import { t } from '../text';

@@ -1,7 +1,7 @@
 // How the channel did: its totals, then charts and a table of each broadcast or month.
 import { day, monthName, shortDay, shortMonth } from '../../app/format';
 import { useKept } from '../../app/visit';
-import { CardsLoading } from '../../parts/cards';
+import { CardsLoading } from '../../parts/cards_loading';
 import { BarChart } from '../../parts/chart';
 import { Icon } from '../../parts/icon';
 import { List } from '../../parts/list';

@@ -19,6 +19,7 @@ import type { Talk } from '../talk/talk';
 import { OwnDevices } from './own_devices';
 import { Tiles } from './tiles';
 import { Visit, type Ending } from './visit';
+import './speaker_page.css';
 
 const CoStream = later(
   async () => (await withTexts('co_stream', import('./co_stream'))).CoStream,

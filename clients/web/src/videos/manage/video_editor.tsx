@@ -6,7 +6,7 @@ import { go } from '../../app/router';
 import { me } from '../../app/session';
 import { ExportButton, useLimits } from '../../golive/storage';
 import { ask, json, type Chapter, type Overview, type Result, type Video } from '../../net/api';
-import { CardsLoading } from '../../parts/cards';
+import { CardsLoading } from '../../parts/cards_loading';
 import { Empty, NoAnswer } from '../../parts/empty';
 import { Field, TextField } from '../../parts/field';
 import { CustomForm, type Values } from '../../parts/form';
