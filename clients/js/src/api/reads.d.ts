@@ -68,6 +68,7 @@ export interface Reads {
   '/api/channels/*/broadcasts/*/collections': A.CollectionPlaces;
   '/api/channels/*/broadcasts/*/export': A.ExportJob;
   '/api/channels/*/broadcasts/*/ladder': A.RecordingLadder;
+  '/api/channels/*/broadcasts/*/speakers': A.ShownSpeakers;
   '/api/channels/*/broadcasts/*/timeline': A.Overview;
   '/api/channels/*/broadcasts/*/transcript': A.Transcript;
   '/api/channels/*/broadcasts/*/transcription': A.Transcription;
@@ -98,6 +99,11 @@ export interface Reads {
   '/api/channels/*/schedule/*/dates': A.EventDateList;
   '/api/channels/*/schedule/*/videos': A.EventVideoList;
   '/api/channels/*/settings': A.ChannelForm;
+  '/api/channels/*/stage': A.Stage;
+  '/api/channels/*/stage/appearances': A.AppearanceList;
+  '/api/channels/*/stage/links': A.StageLinkList;
+  '/api/channels/*/stage/own-links': A.StageLinkList;
+  '/api/channels/*/stage/sources': A.StageSources;
   '/api/channels/*/storage': A.StorageUse;
   '/api/channels/*/storage/preview': A.ErasurePreview;
   '/api/channels/*/stream-settings': A.StreamSettings;

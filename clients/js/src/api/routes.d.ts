@@ -61,6 +61,9 @@ export interface Routes {
   'DELETE /api/channels/*/pull': [Empty, A.Pull];
   'DELETE /api/channels/*/restream/*': [Empty, A.Deleted];
   'DELETE /api/channels/*/schedule/*': [Empty, A.Deleted];
+  'DELETE /api/channels/*/stage/links/*': [Empty, A.Deleted];
+  'DELETE /api/channels/*/stage/speakers/*': [{ reason?: string }, A.Deleted];
+  'DELETE /api/channels/*/stage/speakers/*/broadcast': [Empty, A.Speaker];
   'DELETE /api/channels/*/trash/*': [Empty, object];
   'DELETE /api/channels/*/uploads/*': [Empty, object];
   'DELETE /api/channels/*/uploads/*/original': [Empty, A.Deleted];
@@ -168,6 +171,11 @@ export interface Routes {
     recordings?: Array<string>; loop?: boolean; record?: boolean; until?: string;
     ignores_holidays?: boolean; visibility?: 'live' | 'channel' | 'earlier';
     names_stream?: boolean }, A.ScheduledEvent];
+  'POST /api/channels/*/stage/invitation': [{ link: string }, A.StageInvitation];
+  'POST /api/channels/*/stage/leave': [{ key: string }, object];
+  'POST /api/channels/*/stage/links': [{ valid_s?: number; user?: string }, A.StageLink];
+  'POST /api/channels/*/stage/sources/reset': [Empty, A.StageSources];
+  'POST /api/channels/*/stage/speakers': [{ link: string; name: string }, A.SpeakerKey];
   'POST /api/channels/*/subscribe': [{ tier?: number; key: string; currency?: string; to?: string;
     count?: number; anonymous?: boolean; page?: string }, A.Redirect];
   'POST /api/channels/*/ticket': [{ password?: string; broadcast?: string; clip?: string },
@@ -217,9 +225,9 @@ export interface Routes {
     viewing_ms?: number; stalled_ms?: number; stalls?: number; errors?: number; start_ms?: number;
     qualities?: object; weight?: number }, object];
   'POST /api/reports': [{ channel: string; user?: string; offset?: number; text?: string;
-    reason: string; broadcast?: string; clip?: string; ticket?: string }, object];
+    reason: string; broadcast?: string; clip?: string; ticket?: string; speaker?: number }, object];
   'POST /api/reports/anonymous': [{ channel: string; reason: string; broadcast?: string;
-    clip?: string }, object];
+    clip?: string; speaker?: number }, object];
   'POST /api/reset': [{ name: string }, object];
   'POST /api/reset/confirm': [{ code: string; password: string; end_tokens?: boolean }, object];
   'POST /api/signup': [{ name: string; password?: string; display_name?: string; email?: string;
@@ -324,6 +332,7 @@ export interface Routes {
     alert_raid_text?: string; tier1_name?: string; tier1_text?: string; tier2_name?: string;
     tier2_text?: string; tier3_name?: string; tier3_text?: string; recorded_track?: string;
     restream_track?: string; chat_off?: boolean; auto_captions?: string }, A.ChannelForm];
+  'PUT /api/channels/*/stage/speakers/*/broadcast': [{ channel: string }, A.Speaker];
   'PUT /api/channels/*/storage': [{ retain_days?: number; retain_mib?: number; clips?: boolean },
     A.StorageUse];
   'PUT /api/channels/*/trash/*': [Empty, object];
