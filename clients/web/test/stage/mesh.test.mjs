@@ -26,7 +26,8 @@ class Sender {
 globalThis.RTCPeerConnection = class {
   transceivers = [];
   stats = [];
-  constructor() {
+  constructor({ iceServers = [] }) {
+    if (iceServers.some(({ urls }) => !urls.startsWith('turn'))) throw new SyntaxError();
     connections.push(this);
   }
   addTransceiver = () => this.transceivers.push({ sender: new Sender() });
@@ -132,12 +133,15 @@ test('muting, going backstage and removal silence a person with the state itself
     show(silent);
     assert.equal(player.muted, true);
   }
+  show(person(2));
+  mesh.silence();
+  assert.equal(player.muted, true);
   assert.ok(player.srcObject);
   show();
   assert.deepEqual([player.srcObject, mesh.peers.value.size], [null, 0]);
 });
 
-test('a person has video while frames arrive from a camera, and while away', async () => {
+test('a person has video while frames arrive from a camera, and for 15 s away', async () => {
   const { mesh, wait } = await start([pair('b', 2)]);
   const { hasVideo } = mesh.peers.value.get(2);
   let framesDecoded = 0;
@@ -152,7 +156,8 @@ test('a person has video while frames arrive from a camera, and while away', asy
   assert.equal(await show({ camera: false }, [pair('b', 2)], 1000), false);
   assert.equal(await show({}, [pair('b', 2)], 4000), false);
   assert.equal(await show({}, [pair('b', 2)], 1000), true);
-  assert.equal(await show({ connected: false, camera: false }, [], 10_000), true);
+  assert.equal(await show({ connected: false, camera: false }, [], 14_000), true);
+  assert.equal(await show({ connected: false, camera: false }, [], 1000), false);
 });
 
 test('audio that the browser blocks is reported until it plays', async () => {
@@ -191,15 +196,20 @@ test('a congested pair stops its video, and the others keep theirs', async () =>
     [true, false],
   );
   assert.equal(mesh.holdsVideoBack.value, true);
+  mesh.setLocal({});
+  await wait(100);
+  assert.equal(mesh.holdsVideoBack.value, false);
+  await wait(30_000);
+  assert.equal(connections[1].transceivers[1].sender.encoding.active, true);
 });
 
-test('the port is named after 5 s without an answer, until a pair reaches the node', async () => {
+test('the port is named after 4 s without an answer, until a pair reaches the node', async () => {
   const { mesh, wait, restarts } = await start([pair('a', 0)]);
-  await wait(4500);
+  await wait(3500);
   assert.equal(mesh.closedPort.value, undefined);
   await wait(600);
   assert.deepEqual(mesh.closedPort.value, NODE);
-  await wait(5000);
+  await wait(6000);
   assert.deepEqual(restarts(), ['a']);
   mesh.setState(stage(1, PEOPLE, [pair('c', 0)]));
   await wait(100);
@@ -209,12 +219,12 @@ test('the port is named after 5 s without an answer, until a pair reaches the no
   assert.equal(mesh.closedPort.value, undefined);
 });
 
-test('a person who does not connect within 5 s, though this page does, is cut off', async () => {
+test('a person who does not connect within 4 s, though this page does, is cut off', async () => {
   const { mesh, wait } = await start([pair('b', 2)]);
   const { isCutOff } = mesh.peers.value.get(2);
   await wait(6000);
   connections[0].iceConnectionState = 'connected';
-  await wait(4500);
+  await wait(3500);
   assert.equal(isCutOff.value, false);
   await wait(600);
   assert.equal(isCutOff.value, true);
@@ -235,6 +245,12 @@ test('a short interruption is waited out, and a long one restarts only that pair
   assert.deepEqual(restarts(), ['b']);
   await wait(3000);
   assert.deepEqual(restarts(), ['b', 'b']);
+});
+
+test('a TURN server that the browser refuses leaves the direct path', async () => {
+  const { mesh } = await start([]);
+  mesh.setState({ ...stage(1, PEOPLE, [pair('a', 0)]), ice_servers: [{ urls: 'wrong' }] });
+  assert.equal(connections.length, 1);
 });
 
 test('an unusable description never reaches the browser, and restarts its pair', async () => {

@@ -110,6 +110,15 @@ test('a final error ends the talk', () => {
   assert.deepEqual([errors, socket.connection.value, hosts()], [['removed'], 'ended', 'a']);
 });
 
+test('a source of a suspended channel tries again after 30 s', () => {
+  const { errors, wait } = connect({ as: 'source', key: 'secret', seat: 1 });
+  sockets[0].say({ type: 'error', error: 'forbidden', message: '' });
+  wait(29_900);
+  assert.equal(hosts(), 'a');
+  wait(100);
+  assert.deepEqual([errors, hosts()], [[], 'ab']);
+});
+
 test('the host goes to another node only with a pass', () => {
   const { wait } = connect({ as: 'host' });
   sockets[0].onclose();

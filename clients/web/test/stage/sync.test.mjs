@@ -86,7 +86,7 @@ function feedOfTimes(t) {
   return { feed, mixer, inputs, video, ageShown };
 }
 
-const newStream = () => ({ getVideoTracks: () => [{}] });
+const newStream = () => ({ getVideoTracks: () => [{ readyState: 'live' }] });
 
 test('a feed delays its video or its audio, whichever is early', (t) => {
   const { feed, mixer, ageShown } = feedOfTimes(t);

@@ -30,7 +30,7 @@ const EXTENSIONS = [
   'urn:ietf:params:rtp-hdrext:sdes:mid',
   'http://www.ietf.org/id/draft-holmer-rmcat-transport-wide-cc-extensions-01',
 ];
-/** None of them has room for a dot or a colon in a value. */
+/** None of their values can hold an address. */
 const COPIED = [
   /^a=(?:sendrecv|sendonly|recvonly|inactive|rtcp-rsize)$/,
   /^a=msid:[\w{}-]{1,64}(?: [\w{}-]{1,64})?$/,

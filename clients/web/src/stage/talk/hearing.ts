@@ -23,6 +23,12 @@ export function mixedPeople(stage: StageState): Person[] {
   return stage.people.filter(({ state }) => state === 'on_air').sort((a, b) => a.seat - b.seat);
 }
 
+/** Whether this page plays the audio of someone who is not in its mix. */
+export function hearsUnmixed(stage: StageState): boolean {
+  const mixed = mixedPeople(stage);
+  return stage.people.some((person) => hears(stage, person.id) && !mixed.includes(person));
+}
+
 /** Whether that peer gets video at full size. */
 export function wantsFullSize(stage: StageState, id: number): boolean {
   if (id === SOURCE_ID) return true;

@@ -42,6 +42,11 @@ export class Mesh {
     }
   }
 
+  /** Until the next state. */
+  silence(): void {
+    for (const peer of this.peers.peek().values()) peer.setAudible(false);
+  }
+
   takeDescription(id: string, sdp: string): void {
     this.pairs.get(id)?.takeDescription(sdp);
   }
@@ -50,7 +55,10 @@ export class Mesh {
     const pairs = [...this.pairs.values()];
     const peers = this.peers.peek();
     for (const pair of pairs) pair.tick(passedMs);
-    for (const [id, peer] of peers) peer.follow(pairs.find((pair) => pair.peer === id));
+    for (const [id, peer] of peers) {
+ const own = pairs.find((pair) => pair.peer === id);
+ peer.follow(own, passedMs);
+ }
     this.isAudioBlocked.value = [...peers.values()].some((peer) => peer.isBlocked);
     this.holdsVideoBack.value = pairs.some((pair) => pair.holdsVideoBack);
     this.checkPort(pairs);

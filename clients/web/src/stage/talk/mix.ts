@@ -2,7 +2,8 @@
 import { effect } from '@preact/signals';
 import type { Capture } from '../../studio/capture/capture';
 import { Ensemble, type Member } from '../../studio/capture/ensemble';
-import { mixedPeople } from './hearing';
+import { sendDevices } from '../devices';
+import { hearsUnmixed, mixedPeople } from './hearing';
 import type { Person } from './messages';
 import type { Talk } from './talk';
 
@@ -10,32 +11,27 @@ function memberOf(talk: Talk, person: Person): Member {
   const { id, name } = person;
   if (id === talk.self.value?.id) return { id, name, isLocal: true };
   const peer = talk.peers.value.get(id);
+  // Without its socket, the page would not learn that the person is muted or backstage.
+  const isCurrent = talk.connection.value === 'connected';
   return {
     id,
     name,
     isLocal: false,
-    stream: peer?.stream.value,
+    stream: isCurrent ? peer?.stream.value : undefined,
     playout: peer?.playout.value,
     isAudible: !person.muted,
     showsVideo: !!peer?.hasVideo.value,
   };
 }
 
-/**
- * Sends the capture's microphone and its screen or camera to the others, and mixes the people on
- * air into the capture. Both last until the result is called. The microphone is sent without the
- * mix, which would return each speaker's own voice.
- */
+/** Sends the devices, and mixes the people on air into the capture, until the result is called. */
 export function joinCapture(talk: Talk, capture: Capture): () => void {
   const ensemble = new Ensemble(capture.scene, capture.mixer);
-  const stopSending = effect(() => {
-    const { microphone, screen, camera } = capture.streams.value;
-    const video = (screen ?? camera)?.getVideoTracks() ?? [];
-    talk.setLocal(new MediaStream([...(microphone?.getAudioTracks() ?? []), ...video]));
-  });
+  const stopSending = sendDevices(talk, capture);
   const stopMixing = effect(() => {
     const state = talk.state.value;
     const members = state ? mixedPeople(state).map((person) => memberOf(talk, person)) : [];
+    capture.setPrivateAudio(!!state && hearsUnmixed(state));
     ensemble.set(members, state?.layout === 'focus' ? state.featured : undefined);
   });
   talk.setMixes(true);
@@ -43,6 +39,7 @@ export function joinCapture(talk: Talk, capture: Capture): () => void {
     stopSending();
     stopMixing();
     ensemble.close();
+    capture.setPrivateAudio(false);
     talk.setMixes(false);
     talk.setLocal(undefined);
   };

@@ -14,13 +14,23 @@ export interface LocalTracks {
 const KINDS = ['audio', 'video'] as const;
 const CONNECT_MS = 10_000;
 const INTERRUPTION_MS = 2000;
-const PORT_MS = 5000;
+/** With the time for the descriptions, a closed port is named within 5 s. */
+const PORT_MS = 4000;
 const VIDEO_SILENCE_MS = 3000;
 const LEVEL_AGE_MS = 500;
 
 function directionOf(own: number, peer: number): RTCRtpTransceiverDirection {
   if (own === SOURCE_ID) return 'recvonly';
   return peer === SOURCE_ID ? 'sendonly' : 'sendrecv';
+}
+
+/** A TURN server's URL that the browser refuses must not block the direct path. */
+function openConnection(iceServers: RTCIceServer[]): RTCPeerConnection {
+  try {
+    return new RTCPeerConnection({ bundlePolicy: 'max-bundle', iceServers });
+  } catch {
+    return new RTCPeerConnection({ bundlePolicy: 'max-bundle' });
+  }
 }
 
 const framesOf = ({ video }: Inbound) => video?.framesDecoded ?? 0;
@@ -62,10 +72,7 @@ export class Pair {
     this.offers = state.offers;
     this.path = { ufrag: state.ufrag, password: state.password, candidates: stage.candidates };
     this.direction = directionOf(stage.you, state.peer);
-    this.connection = new RTCPeerConnection({
-      bundlePolicy: 'max-bundle',
-      iceServers: stage.ice_servers,
-    });
+    this.connection = openConnection(stage.ice_servers);
     this.connection.ontrack = ({ streams }) => (this.stream ??= streams[0]);
     if (state.offers) this.attempt(this.offer());
   }
@@ -101,7 +108,7 @@ export class Pair {
   }
 
   get holdsVideoBack(): boolean {
-    return !this.budget.allowsVideo;
+    return !!this.local.video && !this.budget.allowsVideo;
   }
 
   /** The amplitude of the peer's audio, from 0 to 1. */
@@ -109,7 +116,9 @@ export class Pair {
     const [source] = this.connection.getReceivers()[0]?.getSynchronizationSources() ?? [];
     if (!source) return 0;
     const ageMs = performance.timeOrigin + performance.now() - source.timestamp;
-    return ageMs < LEVEL_AGE_MS ? (source.audioLevel ?? 0) : 0;
+    if (ageMs >= LEVEL_AGE_MS) return 0;
+    // The sender's own figure is newer, but a modified page can leave it out.
+    return Math.max(source.audioLevel ?? 0, this.inbound.audio?.audioLevel ?? 0);
   }
 
   takeDescription(sdp: string): void {
@@ -194,7 +203,7 @@ export class Pair {
     if (framesOf(inbound) > framesOf(this.inbound)) this.sinceFrameMs = 0;
     this.playout = playoutOf(this.inbound, inbound);
     this.inbound = inbound;
-    if (this.local.video) this.budget.see(report, this.size);
+    this.budget.see(this.local.video ? report : {}, this.size);
     await this.limitVideo();
   }
 

@@ -1,7 +1,7 @@
 // The WebSocket to the stage's room. After a failure, it connects to the next node.
 //
 //   connecting -> connected <-> reconnecting        any of them -> ended
-import { signal } from '@preact/signals';
+import { batch, signal } from '@preact/signals';
 import { originAfter } from '../../net/next_origin';
 import * as nodes from '../../net/nodes';
 import { passFor } from '../../net/pass';
@@ -31,6 +31,8 @@ const OPEN_MS = 5000;
 const STAGGER_MS = 700;
 const RETRY_MS = 200;
 const RETRY_MAX_MS = 2000;
+/** Nobody is there to reload a source when its channel's suspension ends. */
+const SUSPENDED_RETRY_MS = 30_000;
 
 interface Attempt {
   socket: WebSocket;
@@ -124,16 +126,27 @@ export class StageSocket {
   private receive(message: FromNode): void {
     if (message.type === 'stage') {
       this.failures = 0;
-      this.connection.value = 'connected';
-      this.listener.onState(message);
+      batch(() => {
+        this.connection.value = 'connected';
+        this.listener.onState(message);
+      });
     } else if (message.type === 'description') {
       this.listener.onDescription(message.pair, message.sdp);
     } else if (message.type === 'error') {
-      const error = FINAL_ERRORS.find((final) => final === message.error);
-      if (!error) return this.fail(this.origin);
-      this.close();
-      this.listener.onFinalError({ error, message: message.message });
+      this.takeError(message.error, message.message);
     }
+  }
+
+  private takeError(code: string, message: string): void {
+    const error = FINAL_ERRORS.find((final) => final === code);
+    if (!error) return this.fail(this.origin);
+    if (error === 'forbidden' && this.role.as === 'source') {
+      this.fail(this.origin);
+      this.nextAttemptMs = SUSPENDED_RETRY_MS;
+      return;
+    }
+    this.close();
+    this.listener.onFinalError({ error, message });
   }
 
   private fail(origin: string): void {

@@ -25,7 +25,7 @@ export class Talk {
   readonly error = signal<FinalError | undefined>(undefined);
   /** All other admitted people, by their ids. */
   readonly peers: ReadonlySignal<ReadonlyMap<number, Peer>>;
-  /** The node's address, if it has not answered this browser for 5 s. */
+  /** The node's address, if it has not answered this browser for 4 s. */
   readonly closedPort: ReadonlySignal<Candidate | undefined>;
   /** The browser plays no audio until a click calls `resumeAudio`. */
   readonly isAudioBlocked: ReadonlySignal<boolean>;
@@ -102,6 +102,8 @@ export class Talk {
     const passedMs = Math.min(nowMs - this.tickedMs, TICK_MAX_MS);
     this.tickedMs = nowMs;
     this.socket.tick(passedMs);
+    // A source feeds a broadcast, and without its socket it would miss that its speaker is muted.
+    if (this.role.as === 'source' && this.connection.peek() !== 'connected') this.mesh.silence();
     this.mesh.tick(passedMs);
     this.reportStatus();
   }

@@ -4,6 +4,7 @@ import { recall, remember } from '../../app/store';
 import { Problem, problemOf } from '../problem';
 import { UNFILTERED, openDevice, type Kind } from './devices';
 import { Mixer } from './mixer';
+import { mayCaptureOwnAudio } from './own_audio';
 import { Scene } from './scene';
 
 export type Source = Kind | 'both';
@@ -26,6 +27,7 @@ export class Capture {
     return streams.screen && streams.camera ? 'both' : KINDS.find((kind) => streams[kind]);
   });
   private isSoundDue = false;
+  private playsPrivateAudio = false;
   private readonly closing = new AbortController();
 
   /** `warn` gets the problems that leave the rest working. */
@@ -108,6 +110,14 @@ export class Capture {
       .forEach((track) => (track.enabled = !isMuted));
   }
 
+  /** The page plays audio that viewers must not hear. A screen that could capture it is muted. */
+  setPrivateAudio(isPlaying: boolean): void {
+    if (isPlaying === this.playsPrivateAudio) return;
+    this.playsPrivateAudio = isPlaying;
+    const { screen } = this.streams.peek();
+    if (screen && mayCaptureOwnAudio(screen)) this.mix('screen', screen);
+  }
+
   close(): void {
     this.closing.abort();
     for (const kind of KINDS) this.set(kind, undefined);
@@ -155,8 +165,13 @@ export class Capture {
     stop(this.streams.peek()[kind]);
     this.streams.value = { ...this.streams.peek(), [kind]: stream };
     this.mute(this.isMuted.peek());
-    this.mixer.setInput(kind, stream);
+    this.mix(kind, stream);
     if (kind !== 'microphone') this.scene.setInput(kind, stream);
+  }
+
+  private mix(kind: Kind, stream: MediaStream | undefined): void {
+    const isRisk = kind === 'screen' && this.playsPrivateAudio && stream && mayCaptureOwnAudio(stream);
+    this.mixer.setInput(kind, isRisk ? undefined : stream);
   }
 
   private async list(): Promise<void> {

@@ -25,10 +25,13 @@ export const UNFILTERED = {
   channelCount: CHANNELS,
 };
 
+/** The system's audio includes what this page plays, such as the voices of a stage. */
+const SCREEN_AUDIO = { ...UNFILTERED, restrictOwnAudio: true };
+
 function request(kind: Kind, lines: number, which: MediaTrackConstraints): Promise<MediaStream> {
   const { mediaDevices } = navigator;
   const video = { width: (lines * 16) / 9, height: lines, frameRate: FRAME_RATE, ...which };
-  if (kind === 'screen') return mediaDevices.getDisplayMedia({ video, audio: UNFILTERED });
+  if (kind === 'screen') return mediaDevices.getDisplayMedia({ video, audio: SCREEN_AUDIO });
   return mediaDevices.getUserMedia(kind === 'camera' ? { video } : { audio: which });
 }
 

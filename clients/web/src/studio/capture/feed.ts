@@ -24,7 +24,7 @@ export class Feed {
   private stream?: MediaStream;
   private audible?: MediaStream;
   private pictures?: Pictures;
-  /** The last frame of the previous stream. It stays until the new stream has delivered one. */
+  /** The last frame of the previous stream. It stays until a new stream has delivered one. */
   private still?: Picture;
   private videoDelayMs = 0;
   private delayed: Copy[] = [];
@@ -40,9 +40,9 @@ export class Feed {
     if (audible !== this.audible) this.mixer.setInput(this.inputName, audible);
     this.audible = audible;
     if (stream === this.stream) return;
-    const last = stream && this.pictures?.newest();
+    const last = this.pictures?.newest();
     if (last) this.still = copyOf(last, 1);
-    const track = stream?.getVideoTracks()[0];
+    const track = stream?.getVideoTracks().find(({ readyState }) => readyState === 'live');
     this.stream = stream;
     this.pictures?.close();
     this.pictures = track && picturesOf(track, () => undefined);
@@ -67,7 +67,8 @@ export class Feed {
     const dueMs = copy.atMs - this.videoDelayMs + NEAR_MS;
     delayed.push(copy);
     this.spare = undefined;
-    while (delayed[1]?.atMs <= dueMs || delayed[0].atMs < copy.atMs - STALE_MS) {
+    const staleMs = copy.atMs - STALE_MS;
+    while (delayed.length > 1 && (delayed[1].atMs <= dueMs || delayed[0].atMs < staleMs)) {
       this.spare = delayed.shift()!.image;
     }
     return delayed[0];
