@@ -15,7 +15,7 @@ globalThis.MediaStream = class {
 const { joinCapture, mayCaptureOwnAudio, signal } = await load([
   'stage/talk/mix',
   'studio/capture/own_audio',
-  '../node_modules/@preact/signals-core/dist/signals-core.mjs',
+  '../node_modules/@preact/signals/dist/signals.module.js',
 ]);
 
 const track = (kind, label, settings) => ({ kind, label, getSettings: () => settings });

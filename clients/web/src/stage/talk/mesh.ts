@@ -56,9 +56,9 @@ export class Mesh {
     const peers = this.peers.peek();
     for (const pair of pairs) pair.tick(passedMs);
     for (const [id, peer] of peers) {
- const own = pairs.find((pair) => pair.peer === id);
- peer.follow(own, passedMs);
- }
+      const own = pairs.find((pair) => pair.peer === id);
+      peer.follow(own, passedMs);
+    }
     this.isAudioBlocked.value = [...peers.values()].some((peer) => peer.isBlocked);
     this.holdsVideoBack.value = pairs.some((pair) => pair.holdsVideoBack);
     this.checkPort(pairs);

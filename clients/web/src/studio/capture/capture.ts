@@ -170,7 +170,8 @@ export class Capture {
   }
 
   private mix(kind: Kind, stream: MediaStream | undefined): void {
-    const isRisk = kind === 'screen' && this.playsPrivateAudio && stream && mayCaptureOwnAudio(stream);
+    const isRisk =
+      kind === 'screen' && this.playsPrivateAudio && stream && mayCaptureOwnAudio(stream);
     this.mixer.setInput(kind, isRisk ? undefined : stream);
   }
 
