@@ -325,7 +325,7 @@ void admission_add_metrics(const char *port)
 void admission_init(struct admission *a, struct env *env, const struct admission_options *options)
 {
     *a = (struct admission){.env = env, .options = *options};
-    /* A sandboxed process has no env. It logs nothing, and its node reports the counters. */
+    /* A sandboxed process has no env. It logs nothing, and uses the key of its maps. */
     a->seed = env != NULL ? env_random_u64(env) : map_hash_text(options->port);
     for (unsigned i = 0; i < ADMISSION_LEVELS; i++) {
         list_init(&a->levels[i]);

@@ -7,8 +7,8 @@
 enum config_divide {
     CONFIG_DIVIDE_NO = CONFIG_NO,
     CONFIG_DIVIDE_YES = CONFIG_YES,
-    CONFIG_DIVIDE_AUTO =
-        CONFIG_AUTO, /* yes, unless the cluster was founded by a version without homes */
+    /* Yes, unless the cluster was founded by a version without homes. */
+    CONFIG_DIVIDE_AUTO = CONFIG_AUTO,
 };
 
 enum config_home {

@@ -35,10 +35,28 @@ static bool has_tcp_at(const struct config *config, const struct config_node *no
     return false;
 }
 
+static bool is_of_web(uint16_t port)
+{
+    return port == HTTP_PORT || port == HTTPS_PORT;
+}
+
+/* A router or a container may publish the listener under another number, which browsers then get. */
+static bool is_published_as_other_port(const struct config *config)
+{
+    const struct config_node *self = config_self(config);
+    const struct config_address outside = {
+        .port = config->whip_public.port != 0 ? config->whip_public.port : self->whip.port};
+    if (outside.port == 0 || outside.port == config->listen.whip.port) {
+        return false;
+    }
+    return is_of_web(outside.port) || has_tcp_at(config, self, &outside) ||
+           outside.port == config->site_rtmp.port || outside.port == config->site_rtmps.port;
+}
+
 /* Several nodes can share a machine. */
 static const char *obstacle_at(const struct config *config, const struct config_address *whip)
 {
-    if (whip->port == HTTP_PORT || whip->port == HTTPS_PORT) {
+    if (is_of_web(whip->port)) {
         return "is left to web servers";
     }
     if (whip->port == config->site_move.http_port || whip->port == config->site_move.https_port) {
@@ -61,6 +79,9 @@ const char *config_whip_tcp_obstacle(const struct config *config)
     if (has_tcp_at(config, &config->listen, whip) || collide(&config->listen_irc, whip) ||
         collide(&config->listen_ircs, whip)) {
         return IS_OF_WEIR;
+    }
+    if (is_published_as_other_port(config)) {
+        return "is published under a number that has another use for TCP";
     }
     return obstacle_at(config, whip);
 }

@@ -14,8 +14,9 @@
 #include "net/webrtc/framing.h"
 
 #define LISTENER_ID  0
-#define READY_MAX    256 /* sockets in one round */
-#define ACCEPTS_MAX  32  /* in one round: too few to evict one that has not been read yet */
+#define READY_MAX    16   /* sockets at a time */
+#define ACCEPTS_MAX  32   /* the same: too few to evict one that has not been read yet */
+#define WORK_BYTES   1024 /* cost as much as a datagram */
 #define READ_BYTES   (64U << 10)
 #define QUEUE_BYTES  (16U << 10)
 #define UNSENT_BYTES (16 << 10) /* the kernel takes no more while so many wait in it */
@@ -29,6 +30,7 @@ struct connection {
     struct datagram_path path;
     int64_t until_us;
     struct admission_entry trial;
+    unsigned n_trial_datagrams;
     struct list unflushed; /* linked while its queue has bytes */
     struct frame_queue queue;
     struct deframer deframer;
@@ -110,28 +112,49 @@ static bool accept_one(struct connections *c, int64_t now_us)
     return true;
 }
 
-static void accept_some(struct connections *c, int64_t now_us)
+static unsigned accept_some(struct connections *c, int64_t now_us)
 {
     unsigned n = 0;
     while (n < ACCEPTS_MAX && accept_one(c, now_us)) {
         n++;
     }
+    return n;
 }
 
 /* --- Reading --- */
 
-/* False: it has ended, or speaks another protocol. */
-static bool read_connection(struct connection *k, int64_t now_us, datagram_cb cb, void *data)
+struct round {
+    int64_t now_us;
+    datagram_cb cb;
+    void *data;
+    unsigned work;
+};
+
+static bool is_on_trial(const struct connection *k)
+{
+    return k->trial.address != NULL;
+}
+
+/* False: it has ended, speaks another protocol, or has used up its trial. */
+static bool read_connection(struct connection *k, struct round *round)
 {
     struct cursor input;
-    ssize_t n = read(k->fd, k->all->input, sizeof(k->all->input));
+    ssize_t n = read(k->fd, k->all->input, is_on_trial(k) ? DATAGRAM_MAX : READ_BYTES);
     if (n <= 0) {
         return n < 0 && errno == EAGAIN;
     }
+    round->work += (unsigned)n / WORK_BYTES;
     cursor_init(&input, k->all->input, (size_t)n);
     int len = 0;
-    while ((len = deframer_next(&k->deframer, &input)) > 0) {
-        cb(data, &(struct datagram){k->path, now_us, k->deframer.datagram, (size_t)len});
+    for (unsigned i = 0; (len = deframer_next(&k->deframer, &input)) > 0; i++) {
+        if (is_on_trial(k) && ++k->n_trial_datagrams > CONNECTION_TRIAL_DATAGRAMS) {
+            return false;
+        }
+        round->work++;
+        if (i < CONNECTION_READ_DATAGRAMS) {
+            round->cb(round->data, &(struct datagram){k->path, round->now_us, k->deframer.datagram,
+                                                      (size_t)len});
+        }
     }
     return len == 0;
 }
@@ -151,20 +174,33 @@ static void close_expired(struct connections *c, int64_t now_us)
     }
 }
 
-unsigned connections_read(struct connections *c, int64_t now_us, datagram_cb cb, void *data)
+/* The kernel puts the sockets that it has named behind the others. False: no more are ready. */
+static bool serve_ready(struct connections *c, struct round *round)
 {
     struct epoll_event ready[READY_MAX];
-    close_expired(c, now_us);
     int n = epoll_pwait(c->epoll_fd, ready, READY_MAX, 0, NULL);
     for (int i = 0; i < n; i++) {
         struct connection *k = find(c, ready[i].data.u32);
+        round->work++;
         if (ready[i].data.u32 == LISTENER_ID) {
-            accept_some(c, now_us);
-        } else if (k != NULL && !read_connection(k, now_us, cb, data)) {
+            round->work += accept_some(c, round->now_us);
+        } else if (k != NULL && !read_connection(k, round)) {
             connection_close(k);
         }
     }
-    return n > 0 ? (unsigned)n : 0;
+    return n == READY_MAX;
+}
+
+unsigned connections_read(struct connections *c, unsigned max, int64_t now_us, datagram_cb cb,
+                          void *data)
+{
+    struct round round = {.now_us = now_us, .cb = cb, .data = data};
+    bool has_more = true;
+    close_expired(c, now_us);
+    while (has_more && round.work < max) {
+        has_more = serve_ready(c, &round);
+    }
+    return round.work;
 }
 
 /* --- Writing --- */
@@ -206,13 +242,14 @@ void connections_flush(struct connections *c)
     }
 }
 
-void connections_keep(struct connections *c, uint32_t id, int64_t until_us)
+bool connections_keep(struct connections *c, uint32_t id, int64_t until_us)
 {
     struct connection *k = find(c, id);
     if (k != NULL) {
         admission_leave(&c->on_trial, &k->trial);
         k->until_us = until_us;
     }
+    return k != NULL;
 }
 
 /* --- All connections --- */

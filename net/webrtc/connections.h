@@ -1,8 +1,8 @@
 /* The TCP connections of a passive ICE candidate (RFC 6544), for a process without an event loop.
  * They carry datagrams (framing.h), whose paths name their connection.
  *
- * A new connection is closed after CONNECTION_TRIAL_US, or for a newer one (base/admission.h),
- * unless its user keeps it. One that can't take its datagrams loses them whole, as with UDP.
+ * Unless its user keeps it, a new connection is closed after its trial, or for a newer one
+ * (base/admission.h). One that can't take its datagrams loses them whole, as with UDP.
  * One thread. */
 #ifndef NET_WEBRTC_CONNECTIONS_H
 #define NET_WEBRTC_CONNECTIONS_H
@@ -13,6 +13,8 @@
 #define CONNECTIONS_ON_TRIAL_MAX   512
 #define CONNECTIONS_OF_ADDRESS_MAX 64 /* on trial */
 #define CONNECTION_TRIAL_US        5000000
+#define CONNECTION_TRIAL_DATAGRAMS 32
+#define CONNECTION_READ_DATAGRAMS  256 /* in one read; further ones are too small to be real */
 
 struct connections;
 
@@ -33,12 +35,14 @@ int connections_fd(const struct connections *c);
 struct connection_counts connections_count(const struct connections *c);
 
 /* Accepts, reads and closes what is due. The callback may call the three functions below. Returns
- * the number of sockets that were ready. */
-unsigned connections_read(struct connections *c, int64_t now_us, datagram_cb cb, void *data);
-/* These two do nothing for a closed connection. The first copies the datagram. */
+ * its work in datagrams, and leaves the rest for later when that exceeds `max`. */
+unsigned connections_read(struct connections *c, unsigned max, int64_t now_us, datagram_cb cb,
+                          void *data);
+/* Copies the datagram. It does nothing for a closed connection. */
 void connections_send(struct connections *c, uint32_t id, const void *datagram, size_t len);
-/* Sets the time of its end. A time in the past still lets connections_flush write. */
-void connections_keep(struct connections *c, uint32_t id, int64_t until_us);
+/* Sets the time of its end. A time in the past still lets connections_flush write. False: it is
+ * closed already. */
+bool connections_keep(struct connections *c, uint32_t id, int64_t until_us);
 void connections_flush(struct connections *c);
 
 #endif

@@ -13,11 +13,9 @@ void ice_port_send(struct ice_port *port, const struct datagram_path *path, cons
     }
 }
 
-void ice_port_keep(struct ice_port *port, const struct datagram_path *path, int64_t until_us)
+bool ice_port_keep(struct ice_port *port, const struct datagram_path *path, int64_t until_us)
 {
-    if (path->connection != 0) {
-        connections_keep(port->tcp, path->connection, until_us);
-    }
+    return path->connection == 0 || connections_keep(port->tcp, path->connection, until_us);
 }
 
 void ice_port_flush(struct ice_port *port)

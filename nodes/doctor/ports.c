@@ -192,9 +192,10 @@ static void check_reachable(struct ports *ports, const struct config_node *node,
                       describe(ports->list).text, failure_of(ports->list));
         return;
     }
-    doctor_good(d, "%s accepts connections from this machine: %s%s%s", node->name, reached.text,
-                udp.text[0] != '\0' ? "; UDP can't be tested, so check the firewall for " : "",
-                udp.text);
+    doctor_good(
+        d, "%s accepts connections from this machine: %s%s%s", node->name, reached.text,
+        udp.text[0] != '\0' ? "; UDP from outside can't be tested, so check the firewall for " : "",
+        udp.text);
     for (const struct port *p = ports->list; p < ports->list + ports->n; p++) {
         if (p->status != 0) {
             report_closed(d, node->name, p);

@@ -47,11 +47,11 @@ static const char *failure_at(const struct doctor *d, const struct target *t, bo
 }
 
 static void report_closed(const struct doctor *d, const struct target *t, const char *protocol,
-                          const char *failure, const char *advice)
+                          const char *failure, const char *need, const char *hint)
 {
-    const struct doctor_text remedy = doctor_text(
-        "Open and forward %s port %u. Check that %s listens on this address (listen.whip). %s",
-        protocol, t->port, t->node->name, advice);
+    const struct doctor_text remedy =
+        doctor_text("If %s has %s, open and forward %s port %u, and check listen.whip there. %s",
+                    t->node->name, need, protocol, t->port, hint);
     doctor_report(d, FINDING_WARNING, remedy.text, "%s: whip %s (%s): %s", t->node->name,
                   ADDRESS_TEXT(t->host, t->port), protocol, failure);
 }
@@ -61,9 +61,8 @@ static bool check_tcp(const struct doctor *d, const struct target *t)
 {
     const char *failure = failure_at(d, t, true);
     if (failure != NULL) {
-        report_closed(d, t, "TCP", failure,
-                      "It needs version 0.6, and logs whip_tcp_failed if another program has the "
-                      "port. " SET_WHIP_TCP);
+        report_closed(d, t, "TCP", failure, "version 0.6 and the role ingest",
+                      "It logs whip_tcp_failed if another program has the port. " SET_WHIP_TCP);
     }
     return failure == NULL;
 }
@@ -89,8 +88,8 @@ void doctor_try_whip_port(const struct doctor *d, const struct config_node *node
     }
     const char *failure = failure_at(d, &t, false);
     if (failure != NULL) {
-        report_closed(d, &t, "UDP", failure,
-                      "It needs the role ingest. Some routers forward only packets from outside.");
+        report_closed(d, &t, "UDP", failure, "the role ingest",
+                      "Some routers forward only packets from outside.");
     }
     if (obstacle != NULL) {
         doctor_report(d, FINDING_UNUSED,

@@ -7,20 +7,23 @@
 #include "base/system/map_key.h"
 
 /* Twice what a page sends, for repairs and probes of the bandwidth. */
-#define BYTES_PER_S    (3200000 / 8)
-#define BURST_US       1000000
-#define COST_BYTES_MIN 300 /* a small packet costs the node as much as a large one */
+#define SIDE_BYTES_PER_S (3200000 / 8)
+/* Four mixers and six sources need 28 Mbit/s. The rest keeps one speaker from crowding them out. */
+#define STAGE_BYTES_PER_S (40000000 / 8)
+#define BURST_US          1000000
+#define COST_BYTES_MIN    300 /* a small packet costs the node as much as a large one */
 
 struct pair {
     struct list link;
     struct side sides[2];
 };
 
-struct stage {
+struct forwarded_stage {
     struct map_link link;
     uint32_t id;
     int64_t until_us;
     struct list pairs;
+    struct token_bucket rate;
 };
 
 /* --- Pairs --- */
@@ -37,7 +40,7 @@ static void close_pairs(struct forwarder *f, struct list *pairs)
     }
 }
 
-static void close_stage(struct forwarder *f, struct stage *stage)
+static void close_stage(struct forwarder *f, struct forwarded_stage *stage)
 {
     close_pairs(f, &stage->pairs);
     map_remove(&f->stages, &stage->link);
@@ -62,7 +65,8 @@ static struct pair *find_pair(struct list *pairs, const struct stage_pair *wante
     return NULL;
 }
 
-static void add_pair(struct forwarder *f, struct stage *stage, const struct stage_pair *wanted)
+static void add_pair(struct forwarder *f, struct forwarded_stage *stage,
+                     const struct stage_pair *wanted)
 {
     const char *first = wanted->sides[0].own.ufrag;
     const char *second = wanted->sides[1].own.ufrag;
@@ -76,11 +80,12 @@ static void add_pair(struct forwarder *f, struct stage *stage, const struct stag
     }
     side_init(&f->sides, &pair->sides[0], &wanted->sides[0], &pair->sides[1]);
     side_init(&f->sides, &pair->sides[1], &wanted->sides[1], &pair->sides[0]);
+    pair->sides[0].stage_rate = pair->sides[1].stage_rate = &stage->rate;
     list_push_back(&stage->pairs, &pair->link);
 }
 
-static void replace_pairs(struct forwarder *f, struct stage *stage, const struct stage_pairs *pairs,
-                          int64_t now_us)
+static void replace_pairs(struct forwarder *f, struct forwarded_stage *stage,
+                          const struct stage_pairs *pairs, int64_t now_us)
 {
     struct list former;
     list_init(&former);
@@ -104,13 +109,13 @@ static void replace_pairs(struct forwarder *f, struct stage *stage, const struct
 void forwarder_set(struct forwarder *f, uint32_t id, const struct stage_pairs *pairs,
                    int64_t now_us)
 {
-    struct stage *stage = MAP_GET_KEY(&f->stages, id, struct stage, id);
+    struct forwarded_stage *stage = MAP_GET_KEY(&f->stages, id, struct forwarded_stage, id);
     if (stage == NULL) {
         stage = malloc(sizeof(*stage));
         if (stage == NULL) {
             return;
         }
-        stage->id = id;
+        *stage = (struct forwarded_stage){.id = id};
         list_init(&stage->pairs);
         map_add(&f->stages, &stage->link, map_hash(&id, sizeof(id)));
     }
@@ -123,10 +128,10 @@ void forwarder_set(struct forwarder *f, uint32_t id, const struct stage_pairs *p
 
 /* --- Packets --- */
 
-static bool is_within_rate(struct side *from, const struct datagram *d)
+static bool is_within(struct token_bucket *rate, uint64_t bytes_per_s, const struct datagram *d)
 {
-    const uint64_t cost_us = MAX(d->len, COST_BYTES_MIN) * 1000000 / BYTES_PER_S;
-    return token_bucket_take(&from->media_rate, cost_us, BURST_US, (uint64_t)d->arrival_us);
+    const uint64_t cost_us = MAX(d->len, COST_BYTES_MIN) * 1000000 / bytes_per_s;
+    return token_bucket_take(rate, cost_us, BURST_US, (uint64_t)d->arrival_us);
 }
 
 bool forwarder_take(struct forwarder *f, const struct datagram *d)
@@ -144,7 +149,8 @@ bool forwarder_take(struct forwarder *f, const struct datagram *d)
     const struct datagram_path *to = side_destination(from->other, d->arrival_us);
     if (to == NULL) {
         f->counts.at[COUNT_NO_PATH]++;
-    } else if (!is_within_rate(from, d)) {
+    } else if (!is_within(&from->media_rate, SIDE_BYTES_PER_S, d) ||
+               !is_within(from->stage_rate, STAGE_BYTES_PER_S, d)) {
         f->counts.at[COUNT_OVER_RATE]++;
     } else {
         f->counts.at[COUNT_FORWARDED]++;
@@ -156,7 +162,7 @@ bool forwarder_take(struct forwarder *f, const struct datagram *d)
 
 /* --- The forwarder --- */
 
-static void tick_stage(struct forwarder *f, struct stage *stage, int64_t now_us)
+static void tick_stage(struct forwarder *f, struct forwarded_stage *stage, int64_t now_us)
 {
     if (now_us >= stage->until_us) {
         close_stage(f, stage);
@@ -178,7 +184,7 @@ void forwarder_tick(struct forwarder *f, int64_t now_us)
     f->next_tick_us = now_us + FORWARDER_TICK_US;
     MAP_FOREACH(it, &f->stages)
     {
-        tick_stage(f, container_of(it, struct stage, link), now_us);
+        tick_stage(f, container_of(it, struct forwarded_stage, link), now_us);
     }
 }
 
@@ -191,6 +197,6 @@ void forwarder_close(struct forwarder *f)
 {
     MAP_FOREACH(it, &f->stages)
     {
-        close_stage(f, container_of(it, struct stage, link));
+        close_stage(f, container_of(it, struct forwarded_stage, link));
     }
 }

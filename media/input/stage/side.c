@@ -32,7 +32,7 @@ static void forget(struct sides *all, struct side_path *p)
     if (p->side->chosen == p) {
         p->side->chosen = NULL;
     }
-    all->events.keep(all->events.data, &p->address, 0);
+    (void)all->events.keep(all->events.data, &p->address, 0);
     map_remove(&all->paths, &p->link);
     *p = (struct side_path){0};
 }
@@ -52,7 +52,7 @@ static struct side_path *next_at(const struct sides *all, const struct datagram_
     return NULL;
 }
 
-/* A free place goes first, and the path in use never. */
+/* A free place is neither proven nor heard. */
 static bool yields_before(const struct side_path *a, const struct side_path *b, int64_t now_us)
 {
     if (is_proven(a, now_us) != is_proven(b, now_us)) {
@@ -61,31 +61,51 @@ static bool yields_before(const struct side_path *a, const struct side_path *b, 
     return a->heard_us < b->heard_us;
 }
 
-static struct side_path *claim(struct sides *all, struct side *s, const struct datagram *d)
+/* The place for a new path. It is never that of the path in use. */
+static struct side_path *make_room(struct side *s, bool for_tcp, int64_t now_us)
 {
     struct side_path *place = NULL;
+    unsigned n_tcp = 0;
+    for (const struct side_path *p = s->paths; p < s->paths + SIDE_PATHS_MAX; p++) {
+        n_tcp += is_tcp(p);
+    }
+    const bool replaces_tcp = for_tcp && n_tcp == SIDE_TCP_PATHS_MAX;
     for (struct side_path *p = s->paths; p < s->paths + SIDE_PATHS_MAX; p++) {
-        if (p->side != NULL && datagram_path_is_same(&p->address, &d->path)) {
-            return p;
-        }
-        if (p != s->chosen && (place == NULL || yields_before(p, place, d->arrival_us))) {
+        if (p != s->chosen && (is_tcp(p) || !replaces_tcp) &&
+            (place == NULL || yields_before(p, place, now_us))) {
             place = p;
         }
     }
     assert(place != NULL);
+    return place;
+}
+
+static struct side_path *claim(struct sides *all, struct side *s, const struct datagram *d)
+{
+    for (struct side_path *p = s->paths; p < s->paths + SIDE_PATHS_MAX; p++) {
+        if (p->side != NULL && datagram_path_is_same(&p->address, &d->path)) {
+            return p;
+        }
+    }
+    struct side_path *place = make_room(s, d->path.connection != 0, d->arrival_us);
     forget(all, place);
     *place = (struct side_path){.side = s, .address = d->path};
     map_add(&all->paths, &place->link, datagram_path_hash(&d->path));
     return place;
 }
 
+/* False: its connection has ended. */
+static bool keep(struct sides *all, const struct side_path *p)
+{
+    return !is_tcp(p) ||
+           all->events.keep(all->events.data, &p->address, p->heard_us + SIDE_SILENCE_US);
+}
+
 static void note_arrival(struct sides *all, struct side_path *p, const struct datagram *d)
 {
     p->heard_us = d->arrival_us;
     p->credit_bytes = MIN(p->credit_bytes + SIDE_CREDIT_PER_BYTE * d->len, CREDIT_BYTES_MAX);
-    if (is_tcp(p)) {
-        all->events.keep(all->events.data, &p->address, d->arrival_us + SIDE_SILENCE_US);
-    }
+    (void)keep(all, p);
 }
 
 /* Firefox nominates every path that it tries, so media says more than a nomination. */
@@ -255,14 +275,14 @@ struct side *side_named(const struct sides *all, const char *ufrag)
 void side_tick(struct sides *all, struct side *s, int64_t now_us)
 {
     for (struct side_path *p = s->paths; p < s->paths + SIDE_PATHS_MAX; p++) {
-        if (p->side == NULL) {
-            continue;
-        }
-        if (now_us - p->heard_us >= SIDE_SILENCE_US) {
+        if (p->side != NULL && (now_us - p->heard_us >= SIDE_SILENCE_US || !keep(all, p))) {
             forget(all, p);
-            continue;
         }
-        check_if_due(all, p, now_us);
+    }
+    for (struct side_path *p = s->paths; p < s->paths + SIDE_PATHS_MAX; p++) {
+        if (p->side != NULL) {
+            check_if_due(all, p, now_us);
+        }
         if (!is_proven(s->chosen, now_us) && is_proven(p, now_us)) {
             s->chosen = p;
         }

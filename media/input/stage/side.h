@@ -17,6 +17,7 @@
 #include "net/webrtc/stun.h"
 
 #define SIDE_PATHS_MAX       8
+#define SIDE_TCP_PATHS_MAX   4        /* of them; all stages share the connections of the port */
 #define SIDE_PROOF_US        10000000 /* an answer proves its path for so long */
 #define SIDE_SILENCE_US      30000000 /* a path is forgotten after so long without a packet */
 #define SIDE_CREDIT_PER_BYTE 3
@@ -27,7 +28,7 @@ struct side_events {
     void *data;
     /* As ice_port_send and ice_port_keep. */
     void (*send)(void *data, const struct datagram_path *to, const void *datagram, size_t len);
-    void (*keep)(void *data, const struct datagram_path *path, int64_t until_us);
+    bool (*keep)(void *data, const struct datagram_path *path, int64_t until_us);
     /* False: there is no randomness now. */
     bool (*make_id)(void *data, uint8_t ret_id[STUN_ID_SIZE]);
 };
@@ -50,12 +51,13 @@ struct side_path {
     uint8_t check_id[STUN_ID_SIZE];
 };
 
-/* The owner may set the peer's login, and use `other` and `media_rate`. */
+/* The owner may set the peer's login, and use the three members after it. */
 struct side {
     struct map_link link;
     struct stage_side logins;
     struct side *other;
-    struct token_bucket media_rate, request_rate;
+    struct token_bucket media_rate, *stage_rate;
+    struct token_bucket request_rate;
     struct side_path paths[SIDE_PATHS_MAX];
     struct side_path *chosen; /* NULL: none */
     int64_t media_us;         /* when media last came; 0: never */
@@ -67,7 +69,7 @@ void side_init(struct sides *all, struct side *s, const struct stage_side *login
 void side_close(struct sides *all, struct side *s);
 /* By the node's ufrag. NULL: there is none. */
 struct side *side_named(const struct sides *all, const char *ufrag);
-/* Sends the checks that are due, and forgets silent paths. */
+/* Sends the checks that are due, and forgets silent and closed paths. */
 void side_tick(struct sides *all, struct side *s, int64_t now_us);
 /* Where its media goes. NULL: it has no proven path. */
 const struct datagram_path *side_destination(const struct side *s, int64_t now_us);

@@ -92,7 +92,7 @@ void whip_peer_free(struct whip_peer *p)
 {
     dtls_free(p->dtls);
     for (unsigned i = 0; i < p->n_paths; i++) {
-        ice_port_keep(p->port, &p->paths[i], 0);
+        (void)ice_port_keep(p->port, &p->paths[i], 0);
     }
     protection_free(p->protection);
     whip_stream_free(p->stream);
@@ -147,12 +147,12 @@ bool whip_peer_take_stun(struct whip_peer *p, const struct stun_message *request
     ice_port_send(p->port, &d->path, response, len);
     unsigned i = find_path(p, &d->path);
     if (i == WHIP_PATHS_MAX) {
-        ice_port_keep(p->port, &p->paths[--i], 0);
+        (void)ice_port_keep(p->port, &p->paths[--i], 0);
     } else if (i == p->n_paths) {
         p->n_paths++;
     }
     p->paths[i] = d->path;
-    ice_port_keep(p->port, &d->path, d->arrival_us + TCP_SILENCE_US);
+    (void)ice_port_keep(p->port, &d->path, d->arrival_us + TCP_SILENCE_US);
     if (p->state == WHIP_CONNECTED) { /* a request can be replayed: only media changes the path */
         p->deadline_us = d->arrival_us + TIMEOUT_US;
         return true;
@@ -198,7 +198,7 @@ bool whip_peer_take(struct whip_peer *p, const struct datagram *d)
         size_t len = protection_open(p->protection, rtp_is_rtcp(d->data, d->len), d->data, d->len);
         if (len > 0) {
             use_path(p, i);
-            ice_port_keep(p->port, &d->path, d->arrival_us + TCP_SILENCE_US);
+            (void)ice_port_keep(p->port, &d->path, d->arrival_us + TCP_SILENCE_US);
             p->deadline_us = d->arrival_us + TIMEOUT_US;
             whip_stream_put(p->stream, d->data, len, d->arrival_us);
         }

@@ -210,7 +210,7 @@ static bool read_datagrams(struct receiver *r)
         r->rest_ms++;
     }
     if (r->port.tcp != NULL) {
-        n += connections_read(r->port.tcp, datagrams_now_us(), on_datagram, r);
+        n += connections_read(r->port.tcp, ROUND_MAX, datagrams_now_us(), on_datagram, r);
     }
     return n > 0;
 }
@@ -220,9 +220,9 @@ static void on_send(void *data, const struct datagram_path *to, const void *data
     ice_port_send(data, to, datagram, len);
 }
 
-static void on_keep(void *data, const struct datagram_path *path, int64_t until_us)
+static bool on_keep(void *data, const struct datagram_path *path, int64_t until_us)
 {
-    ice_port_keep(data, path, until_us);
+    return ice_port_keep(data, path, until_us);
 }
 
 static bool make_id(void *data, uint8_t ret_id[STUN_ID_SIZE])

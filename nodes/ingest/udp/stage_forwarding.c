@@ -24,7 +24,7 @@ struct stage_forwarding {
     struct log_throttle complaints;
 };
 
-struct room {
+struct forwarded_room {
     struct map_link link;
     uint64_t id, version;
     struct stage_forwarding *all;
@@ -62,7 +62,7 @@ static bool read_pairs(const Weir__StagePairsRequest *request, struct stage_pair
 }
 
 /* False: out of memory. The former pairs then end with their lease. */
-static bool send_pairs(struct room *room, const struct stage_pairs *pairs)
+static bool send_pairs(struct forwarded_room *room, const struct stage_pairs *pairs)
 {
     struct bytes data;
     bytes_init(&data, sizeof(*pairs));
@@ -80,7 +80,7 @@ static bool send_pairs(struct room *room, const struct stage_pairs *pairs)
     return is_whole;
 }
 
-static void end_pairs(struct room *room)
+static void end_pairs(struct forwarded_room *room)
 {
     static const struct stage_pairs none;
     (void)send_pairs(room, &none);
@@ -89,11 +89,11 @@ static void end_pairs(struct room *room)
 
 static void on_displaced(struct share_slot *slot)
 {
-    end_pairs(container_of(slot, struct room, slot));
+    end_pairs(container_of(slot, struct forwarded_room, slot));
 }
 
 /* A room without pairs takes no slot, but must not choose a node that would refuse them. */
-static bool has_slot_for(struct room *room, const Weir__StagePairsRequest *request)
+static bool has_slot_for(struct forwarded_room *room, const Weir__StagePairsRequest *request)
 {
     struct stage_forwarding *f = room->all;
     if (share_is_held(&room->slot)) {
@@ -113,7 +113,7 @@ static bool has_slot_for(struct room *room, const Weir__StagePairsRequest *reque
 
 static void reply(void *data)
 {
-    struct room *room = data;
+    struct forwarded_room *room = data;
     const struct udp_input *whip = room->all->whip;
     struct incoming *call = room->call;
     if (call != NULL) {
@@ -128,7 +128,7 @@ static void on_reply_due(struct env_timer *timer)
     reply(timer->data);
 }
 
-static void room_free(struct room *room)
+static void room_free(struct forwarded_room *room)
 {
     if (room->call != NULL) {
         call_fail(room->call, WEIR_EUNAVAILABLE);
@@ -146,14 +146,14 @@ static void on_lease_over(struct env_timer *timer)
     room_free(timer->data);
 }
 
-static struct room *room_new(struct stage_forwarding *f, uint64_t id)
+static struct forwarded_room *room_new(struct stage_forwarding *f, uint64_t id)
 {
     const struct node *node = f->whip->node;
-    struct room *room = f->rooms.n < ROOMS_MAX ? malloc(sizeof(*room)) : NULL;
+    struct forwarded_room *room = f->rooms.n < ROOMS_MAX ? malloc(sizeof(*room)) : NULL;
     if (room == NULL) {
         return NULL;
     }
-    *room = (struct room){.id = id, .all = f, .stage = ++f->last_stage};
+    *room = (struct forwarded_room){.id = id, .all = f, .stage = ++f->last_stage};
     room->routes = (struct stage_routes){.node = node, .gathered = reply, .data = room};
     map_add(&f->rooms, &room->link, map_hash(&id, sizeof(id)));
     if (env_timer_init(node->env, &room->reply_timer) != 0 ||
@@ -169,7 +169,7 @@ static struct room *room_new(struct stage_forwarding *f, uint64_t id)
 
 /* A call that was overtaken must not bring back a removed speaker. So a room that has ended keeps
  * its version until its lease is over. False: the node has no room for the pairs. */
-static bool apply(struct room *room, const Weir__StagePairsRequest *request,
+static bool apply(struct forwarded_room *room, const Weir__StagePairsRequest *request,
                   const struct stage_pairs *pairs)
 {
     if (request->version < room->version) {
@@ -198,7 +198,7 @@ static void serve_pairs(void *data, struct incoming *call, const void *message)
         call_fail(call, WEIR_EINVAL);
         return;
     }
-    struct room *room = MAP_GET_KEY(&f->rooms, request->room, struct room, id);
+    struct forwarded_room *room = MAP_GET_KEY(&f->rooms, request->room, struct forwarded_room, id);
     if (!can_forward(f)) {
         if (room != NULL) {
             room_free(room);
@@ -250,7 +250,7 @@ void stage_forwarding_free(struct stage_forwarding *f)
     }
     MAP_FOREACH(it, &f->rooms)
     {
-        room_free(container_of(it, struct room, link));
+        room_free(container_of(it, struct forwarded_room, link));
     }
     free(f);
 }

@@ -164,7 +164,7 @@ static void describe(const struct page_routes *page, bool has_tcp, struct routes
 {
     weir__stage_pairs_routes__init(&m->routes);
     m->routes.candidates = m->list;
-    m->routes.is_pending = page == NULL || page->gathering != NULL;
+    m->routes.is_pending = page != NULL && page->gathering != NULL;
     if (page == NULL) {
         return;
     }

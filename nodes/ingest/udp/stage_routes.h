@@ -19,7 +19,7 @@ struct stage_routes {
     size_t n;
 };
 
-/* The request has at most STAGE_PAGES_MAX pages. A page stays pending without memory. */
+/* The request has at most STAGE_PAGES_MAX pages. Without memory, a page has no candidates. */
 void stage_routes_update(struct stage_routes *routes, const Weir__StagePairsRequest *request);
 bool stage_routes_are_pending(const struct stage_routes *routes);
 /* Ends the call of the last request. */

@@ -55,7 +55,7 @@ async function doctor(config = node.config) {
   return child.out.replace(/\s+/g, ' ');
 }
 
-test('Chromium streams over TCP alone, and no frame is lost', async (t) => {
+test('Chromium streams over TCP alone, and its frames are recorded', async (t) => {
   const sender = await send(t, 'blocked', { onlyTcp: true });
   const sent = async (kind) => sender.stats('outbound-rtp', kind);
   await until('200 frames', async () => (await sent('video')).framesSent >= 200);
@@ -68,6 +68,7 @@ test('Chromium streams over TCP alone, and no frame is lost', async (t) => {
   const url = node.http + (await recording(node, 'blocked')).of('source');
   const stored = new Set(await pictures(url)).size;
   t.diagnostic(`${stored} of ${framesSent} pictures`);
+  // A frame that the browser repeats for a key frame can look the same, and then counts once.
   assert.ok(stored >= framesSent - 2, `${stored} of ${framesSent} pictures`);
   assert.ok((await pitch(url, 2)) > 0);
   await until('no connection', async () => (await node.metric('weir_whip_tcp_connections')) === 0);
@@ -83,12 +84,13 @@ test('Chromium prefers UDP, whose candidate is the first', async (t) => {
 });
 
 test('a connection without an authentic request is closed without a byte', async () => {
-  for (const data of ['', '\x00\x04\x80abc', 'GET / HTTP/1.1\r\n\r\n']) {
+  const isClosedAfter = async (data) => {
     const socket = connect(port, '127.0.0.1').on('error', () => socket.destroy());
     socket.resume().write(data, 'latin1');
     await until('its end', () => socket.destroyed);
     assert.equal(socket.bytesRead, 0);
-  }
+  };
+  await Promise.all(['', '\x00\x04\x80abc', 'GET / HTTP/1.1\r\n\r\n'].map(isClosedAfter));
 });
 
 test('the doctor tries both protocols, and names a port that swallows packets', async (t) => {

@@ -23,7 +23,8 @@ async function openRoom(t, ...transports) {
   const room = { room: ++nRooms, version: 1, pairs };
   const call = () => until('the call', () => callPairs(node, room));
   const reply = await call();
-  const timer = setInterval(call, 1000);
+  const repeat = () => callPairs(node, room).catch((error) => t.diagnostic(error.message));
+  const timer = setInterval(repeat, 1000);
   t.after(() => {
     clearInterval(timer);
     for (const agent of pairs.flat()) agent.close();

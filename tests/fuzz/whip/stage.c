@@ -45,9 +45,10 @@ static void on_send(void *data, const struct datagram_path *to, const void *data
     }
 }
 
-static void on_keep(void *data, const struct datagram_path *path, int64_t until_us)
+static bool on_keep(void *data, const struct datagram_path *path, int64_t until_us)
 {
-    (void)data, (void)path, (void)until_us;
+    (void)data, (void)until_us;
+    return path->connection != PORTS - 1;
 }
 
 static bool make_id(void *data, uint8_t ret_id[STUN_ID_SIZE])

@@ -83,6 +83,9 @@ static void whip_tcp__leaves_ports_to_others_by_default(void **state)
     assert_false(tries_tcp("listen.whip = *:1002\nlog.shards = 2"));
     assert_false(tries_tcp("listen.whip = *:8\ncluster.node = n2 id=2 peer=[::1]:5 broker=[::1]:6 "
                            "http=[::1]:7 rtmp=[::1]:8"));
+    assert_true(tries_tcp("listen.whip = *:1945\nwhip.public = :1946"));
+    assert_false(tries_tcp("listen.whip = *:1945\nwhip.public = :443"));
+    assert_false(tries_tcp("listen.whip = *:1945\nwhip.public = a.example:4"));
     assert_false(tries_tcp("listen.whip = *:1945\nwhip.tcp = no"));
     assert_true(tries_tcp("listen.whip = *:443\nwhip.tcp = yes"));
 }

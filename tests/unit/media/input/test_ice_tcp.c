@@ -19,6 +19,7 @@
 
 #define WAIT_MS      60000
 #define CLIENTS_MAX  (CONNECTIONS_ON_TRIAL_MAX + 2)
+#define ROUND_MAX    1024
 #define PACKET_BYTES 1200
 #define MEMORY_BYTES (1UL << 30)
 
@@ -54,7 +55,7 @@ static bool is_ready(int fd, int wait_ms)
 static void serve_next(void)
 {
     assert_true(is_ready(connections_fd(t.tcp), WAIT_MS));
-    (void)connections_read(t.tcp, t.now_us, on_datagram, NULL);
+    (void)connections_read(t.tcp, ROUND_MAX, t.now_us, on_datagram, NULL);
 }
 
 static int dial(void)
@@ -84,7 +85,7 @@ static int add_kept_client(void)
 {
     int fd = add_client();
     deliver(fd, "\0\1a", 3);
-    connections_keep(t.tcp, t.last_id, 10 * CONNECTION_TRIAL_US);
+    assert_true(connections_keep(t.tcp, t.last_id, 10 * CONNECTION_TRIAL_US));
     return fd;
 }
 
@@ -98,7 +99,7 @@ static void assert_closed(int client)
 static void pass_until(int64_t now_us)
 {
     t.now_us = now_us;
-    (void)connections_read(t.tcp, t.now_us, on_datagram, NULL);
+    (void)connections_read(t.tcp, ROUND_MAX, t.now_us, on_datagram, NULL);
 }
 
 static int start(void **state)
@@ -128,7 +129,7 @@ static void frames__may_be_split_anywhere(void **state)
 {
     static const char stream[] = "\0\3one\0\0\0\3two\0\5three";
     (void)state;
-    const int client = add_client();
+    const int client = add_kept_client();
     for (size_t cut = 1; cut < sizeof(stream) - 1; cut++) {
         memset(t.text, 0, sizeof(t.text));
         deliver(client, stream, cut);
@@ -158,6 +159,44 @@ static void trial__ends_unless_the_connection_is_kept(void **state)
     assert_int_equal(connections_count(t.tcp).open, 1);
     pass_until(10 * CONNECTION_TRIAL_US);
     assert_closed(known);
+}
+
+static const char *tiny_frames(size_t n)
+{
+    static char frames[3 * ROUND_MAX];
+    for (size_t i = 0; i < n; i++) {
+        memcpy(frames + 3 * i, (const char[]){0, 1, 'x'}, 3);
+    }
+    return frames;
+}
+
+static void trial__allows_few_datagrams(void **state)
+{
+    (void)state;
+    const int stranger = add_client();
+    deliver(stranger, tiny_frames(ROUND_MAX), 3 * ROUND_MAX);
+    assert_closed(stranger);
+    assert_int_equal(t.n_datagrams, CONNECTION_TRIAL_DATAGRAMS);
+    assert_false(connections_keep(t.tcp, t.last_id, INT64_MAX));
+}
+
+static void round__leaves_the_rest_of_a_flood_for_later(void **state)
+{
+    const unsigned n_clients = 40;
+    (void)state;
+    for (unsigned i = 0; i < n_clients; i++) {
+        (void)add_kept_client();
+    }
+    for (unsigned i = 0; i < n_clients; i++) {
+        assert_int_equal(write(t.clients[i], tiny_frames(ROUND_MAX), 3 * ROUND_MAX), 3 * ROUND_MAX);
+    }
+    t.n_datagrams = 0;
+    serve_next();
+    assert_true(t.n_datagrams < n_clients / 2 * CONNECTION_READ_DATAGRAMS);
+    while (t.n_datagrams < n_clients * CONNECTION_READ_DATAGRAMS) {
+        serve_next();
+    }
+    assert_int_equal(t.n_datagrams, n_clients * CONNECTION_READ_DATAGRAMS);
 }
 
 static void crowd__displaces_only_its_own_oldest(void **state)
@@ -277,7 +316,7 @@ static void echo(void *data, const struct datagram *d)
 static bool echo_to_all(void)
 {
     while (t.n_datagrams < CONFINED_CLIENTS && is_ready(connections_fd(t.tcp), WAIT_MS)) {
-        (void)connections_read(t.tcp, 0, echo, NULL);
+        (void)connections_read(t.tcp, ROUND_MAX, 0, echo, NULL);
         connections_flush(t.tcp);
     }
     return connections_count(t.tcp).open == CONFINED_CLIENTS;
@@ -330,6 +369,8 @@ int main(void)
         TEST(frames__may_be_split_anywhere),
         TEST(other_protocol__is_closed),
         TEST(trial__ends_unless_the_connection_is_kept),
+        TEST(trial__allows_few_datagrams),
+        TEST(round__leaves_the_rest_of_a_flood_for_later),
         TEST(crowd__displaces_only_its_own_oldest),
         TEST(slow_reader__loses_whole_packets_and_has_a_short_queue),
         TEST(partial_write__keeps_only_the_rest_of_its_frame),

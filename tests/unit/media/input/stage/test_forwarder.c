@@ -33,6 +33,7 @@ static struct {
         size_t check_len;
         const struct stage_side *answers_as; /* NULL: it ignores checks */
         int64_t kept_until_us;
+        bool is_closed;
     } ports[PORTS];
 } t;
 
@@ -70,10 +71,11 @@ static void on_send(void *data, const struct datagram_path *to, const void *data
     }
 }
 
-static void on_keep(void *data, const struct datagram_path *path, int64_t until_us)
+static bool on_keep(void *data, const struct datagram_path *path, int64_t until_us)
 {
     (void)data;
     t.ports[path->peer.v4.sin_port].kept_until_us = until_us;
+    return !t.ports[path->peer.v4.sin_port].is_closed;
 }
 
 static bool make_id(void *data, uint8_t ret_id[STUN_ID_SIZE])
@@ -430,6 +432,30 @@ static void tcp__needs_no_check_and_ends_with_its_pair(void **state)
     assert_int_equal(t.ports[TCP].kept_until_us, 0);
 }
 
+static void tcp__yields_to_udp_when_it_is_closed(void **state)
+{
+    (void)state;
+    assert_true(request(TCP, ann));
+    connect_all();
+    assert_true(reaches(BOB, TCP));
+    t.ports[TCP].is_closed = true;
+    pass_without_calls(FORWARDER_TICK_US);
+    assert_true(reaches(BOB, ANN));
+}
+
+static void tcp__has_few_connections_for_a_side(void **state)
+{
+    unsigned n_kept = 0;
+    (void)state;
+    for (unsigned port = TCP; port < PORTS; port++) {
+        assert_true(request(port, ann));
+    }
+    for (unsigned port = TCP; port < PORTS; port++) {
+        n_kept += t.ports[port].kept_until_us > t.now_us;
+    }
+    assert_int_equal(n_kept, SIDE_TCP_PATHS_MAX);
+}
+
 static void silent_path__is_forgotten(void **state)
 {
     (void)state;
@@ -493,6 +519,25 @@ static void rate__is_limited_for_each_sender(void **state)
     assert_in_range(flow(CAT, DAN, 10000, 20), 5000, 7000);
 }
 
+static void rate__is_limited_for_the_whole_stage(void **state)
+{
+    const unsigned n_sides = 2 * STAGE_PAIRS_MAX;
+    (void)state;
+    t.pairs.n = STAGE_PAIRS_MAX;
+    for (unsigned i = 0; i < n_sides; i++) {
+        name_side(&t.pairs.at[i / 2].sides[i % 2], i);
+    }
+    call();
+    for (unsigned i = 0; i < n_sides; i++) {
+        connect_as(i, &t.pairs.at[i / 2].sides[i % 2]);
+    }
+    for (unsigned i = 0; i < 4 * 250 * n_sides; i++) { /* 77 Mbit/s for four seconds */
+        t.now_us += SECOND_US / 250 / n_sides;
+        assert_true(send_media(i % n_sides, RTP, MEDIA_BYTES));
+    }
+    assert_in_range(t.forwarder.counts.at[COUNT_FORWARDED_BYTES], 20000000, 25000000);
+}
+
 static void pair__comes_with_a_later_call_after_a_failed_allocation(void **state)
 {
     (void)state;
@@ -545,11 +590,14 @@ int main(void)
         TEST(path__follows_the_nomination_and_then_the_media),
         TEST(port__can_pass_to_a_new_pair),
         TEST(tcp__needs_no_check_and_ends_with_its_pair),
+        TEST(tcp__yields_to_udp_when_it_is_closed),
+        TEST(tcp__has_few_connections_for_a_side),
         TEST(silent_path__is_forgotten),
         TEST(omitted_pair__ends_at_once),
         TEST(stage__ends_without_calls),
         TEST(other_stage__cannot_take_a_ufrag),
         TEST(rate__is_limited_for_each_sender),
+        TEST(rate__is_limited_for_the_whole_stage),
         TEST(pair__comes_with_a_later_call_after_a_failed_allocation),
         TEST(wire__keeps_pairs_and_refuses_any_cut),
     };
