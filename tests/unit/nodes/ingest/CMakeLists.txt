@@ -102,6 +102,6 @@ weir_test(whip_candidates SOURCES test_candidates.c DEPS nodes/ingest net base)
 weir_test(stage_forwarding SOURCES test_stage_forwarding.c
   LIBS virtual_env -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
     -Wl,--wrap=call_serve,--wrap=call_reply,--wrap=call_fail,--wrap=child_send_message
-    -Wl,--wrap=gathering_start,--wrap=gathering_cancel
+    -Wl,--wrap=gathering_start,--wrap=gathering_cancel,--wrap=env_timer_init
   DEPS nodes/ingest nodes/shared views store media media/input net clients/log log proto config base
   PKGS jansson libprotobuf-c)

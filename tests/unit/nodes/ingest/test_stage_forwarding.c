@@ -52,6 +52,20 @@ static struct {
     __typeof__(name) __wrap_##name;                                                                \
     type __wrap_##name parameters
 
+/* The virtual env does not survive a failure of its own allocation. */
+__typeof__(env_timer_init) __real_env_timer_init;
+FAKE(int, env_timer_init, (struct env * env, struct env_timer *timer))
+{
+    if (allocation_fails()) {
+        return WEIR_ENOMEM;
+    }
+    const unsigned left = countdown;
+    countdown = 0;
+    const int rc = __real_env_timer_init(env, timer);
+    countdown = left;
+    return rc;
+}
+
 FAKE(void, call_serve,
      (const struct node *node, const ProtobufCMessageDescriptor *request, call_handler handler,
       void *data))
