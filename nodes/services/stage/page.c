@@ -158,6 +158,13 @@ static void on_hello(struct stage_page *page, const struct stage_message *hello)
 
 /* --- Messages --- */
 
+static bool is_excess_restart(struct stage_page *page, const struct stage_message *m,
+                              uint64_t now_ns)
+{
+    return m->type == STAGE_MESSAGE_RESTART &&
+           !token_bucket_take(&page->restarts, RESTART_NS, RESTART_BURST_NS, now_ns);
+}
+
 static void dispatch(struct stage_page *page, const struct stage_message *m, uint64_t now_ns)
 {
     if (m->type == STAGE_MESSAGE_PING) {
@@ -168,8 +175,7 @@ static void dispatch(struct stage_page *page, const struct stage_message *m, uin
         page->base.member.status = m->status;
     } else if (page->state != ENTERED || m->type == STAGE_MESSAGE_HELLO) {
         refuse_malformed(page);
-    } else if (m->type != STAGE_MESSAGE_RESTART ||
-               token_bucket_take(&page->restarts, RESTART_NS, RESTART_BURST_NS, now_ns)) {
+    } else if (!is_excess_restart(page, m, now_ns)) {
         stage_room_receive(&page->base, m);
     }
 }
@@ -191,6 +197,7 @@ void stage_page_receive(struct stage_page *page, const uint8_t *text, size_t n, 
         refuse_malformed(page);
         return;
     }
+    page->base.member.heard_ns = now_ns;
     dispatch(page, &message, now_ns);
     stage_message_close(&message);
 }

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/limits/token_bucket.h"
 #include "base/logging.h"
 #include "base/metrics.h"
 #include "base/timing/timing.h"
@@ -18,9 +19,12 @@
 #include "nodes/site/stage/right.h"
 #include "nodes/site/stage/upkeep.h"
 
-#define TICK_US      200000
-#define SURVEY_TICKS 5
-#define RESEND_TICKS 300 /* the credentials of a TURN server change with time */
+#define TICK_US        200000
+#define IDLE_TICK_US   1000000 /* OBS keeps its sources connected to a closed stage all day */
+#define SURVEY_TICKS   5
+#define RESEND_TICKS   300 /* the credentials of a TURN server change with time */
+#define ENTRY_NS       UINT64_C(1000000000)
+#define ENTRY_BURST_NS (10 * ENTRY_NS)
 
 METRIC_STATIC(gauge, open_rooms, "weir_stage_rooms", "Stages whose room is at this node.");
 METRIC_STATIC_ARRAY(gauge, pages, "weir_stage_pages",
@@ -43,6 +47,8 @@ struct stage_room {
     struct stage_facts facts;
     bool has_news;              /* for the next tick, which limits the traffic that a page causes */
     uint64_t published_version; /* of the roster */
+
+    struct token_bucket speaker_entries[STAGE_SEATS], source_entries[STAGE_SEATS];
 
     struct stage_routing *routing;
     struct stage_survey rivals;
@@ -127,8 +133,6 @@ static void draw_random(void *env, void *ret_bytes, size_t n)
     env_random(env, ret_bytes, n);
 }
 
-static void on_tick(struct env_timer *timer);
-
 static struct stage_room *room_open(struct stage_rooms *rooms, const char *channel)
 {
     const struct node *node = rooms->node;
@@ -148,7 +152,6 @@ static struct stage_room *room_open(struct stage_rooms *rooms, const char *chann
     room->node = node;
     room->id = env_random_u64(node->env) | 1;
     room->timer.data = room;
-    env_timer_start_aligned(&room->timer, TICK_US, on_tick);
     map_add(&rooms->by_channel, &room->link, map_hash_text(channel));
     metric_add(open_rooms, 1);
     log_info("stage_room_opened", "channel=%s", channel);
@@ -211,14 +214,23 @@ static void on_rivals(void *data, const struct stage_claim *best)
 
 static int read_stage(const struct node *node, const char *channel, struct stage *ret_stage)
 {
-    const int rc = stage_read(node->views, channel, env_wall_ms(node->env), ret_stage);
-    for (unsigned i = 0; rc == 0 && i < ret_stage->n_speakers; i++) {
-        struct speaker *speaker = &ret_stage->speakers[i];
-        if (!stage_may_broadcast(node, speaker)) {
+    return stage_read(node->views, channel, env_wall_ms(node->env), ret_stage);
+}
+
+static void update_roster(struct stage_room *room, const struct stage *stored)
+{
+    struct stage stage;
+    memcpy(&stage, stored, sizeof(stage));
+    for (unsigned i = 0; i < stage.n_speakers; i++) {
+        struct speaker *speaker = &stage.speakers[i];
+        if (!stage_may_broadcast(room->node, speaker)) {
             memset(speaker->broadcasts_to, 0, sizeof(speaker->broadcasts_to));
         }
     }
-    return rc;
+    /* NOLINTNEXTLINE(bugprone-suspicious-memory-comparison): its unused bytes are zero */
+    if (memcmp(&stage, &room->roster.stage, sizeof(stage)) != 0) {
+        roster_set_stage(&room->roster, &stage);
+    }
 }
 
 static struct stage_facts facts_of(const struct node *node, const struct stage *stage)
@@ -245,11 +257,8 @@ static void follow(struct stage_room *room, const struct stage *stage)
             dismiss(p, refusal.code, refusal.text);
         }
     }
-    /* NOLINTNEXTLINE(bugprone-suspicious-memory-comparison): its unused bytes are zero */
-    if (memcmp(stage, &room->roster.stage, sizeof(*stage)) != 0) {
-        roster_set_stage(&room->roster, stage);
-    }
-    const struct stage_facts facts = facts_of(room->node, stage);
+    update_roster(room, stage);
+    const struct stage_facts facts = facts_of(room->node, &room->roster.stage);
     room->has_news |= facts.is_recorded != room->facts.is_recorded ||
                       strcmp(facts.host_name, room->facts.host_name) != 0;
     room->facts = facts;
@@ -277,7 +286,17 @@ static const char *refresh(struct stage_room *room)
         return "behind";
     }
     follow(room, &stage);
+    stage_upkeep_run(&room->upkeep, room->node, &stage,
+                     roster_person(&room->roster, STAGE_HOST) != NULL);
     return list_empty(&room->roster.members) ? "empty" : NULL;
+}
+
+static void on_tick(struct env_timer *timer);
+
+static void schedule_tick(struct stage_room *room)
+{
+    const bool is_idle = !room->roster.stage.is_open;
+    env_timer_start_aligned(&room->timer, is_idle ? IDLE_TICK_US : TICK_US, on_tick);
 }
 
 static void on_tick(struct env_timer *timer)
@@ -288,14 +307,13 @@ static void on_tick(struct env_timer *timer)
         room_close(room, end);
         return;
     }
-    env_timer_start_aligned(timer, TICK_US, on_tick);
+    schedule_tick(room);
     settle(room);
     if (room->has_news || room->n_ticks % RESEND_TICKS == 0) {
         publish(room);
     }
-    stage_upkeep_run(&room->upkeep, room->node, &room->roster.stage,
-                     roster_person(&room->roster, STAGE_HOST) != NULL);
-    if (room->n_ticks++ % SURVEY_TICKS == 0 && room->rivals.n_open == 0) {
+    const bool is_survey_due = room->n_ticks++ % SURVEY_TICKS == 0 && room->roster.stage.is_open;
+    if (is_survey_due && room->rivals.n_open == 0) {
         (void)stage_survey_start(&room->rivals, room->node, room->channel, STAGE_SURVEY_RIVALS,
                                  on_rivals, room);
     }
@@ -303,10 +321,21 @@ static void on_tick(struct env_timer *timer)
 
 /* --- From the pages --- */
 
+/* Each entry of an active page makes the browsers of its peers build new connections. */
+static bool may_enter_now(struct stage_room *room, const struct roster_member *m)
+{
+    if (m->role == STAGE_AS_HOST || !roster_is_active(&room->roster, m)) {
+        return true;
+    }
+    struct token_bucket *entries =
+        m->role == STAGE_AS_SOURCE
+            ? &room->source_entries[m->seat - 1]
+            : &room->speaker_entries[stage_speaker(&room->roster.stage, m->id)->seat - 1];
+    return token_bucket_take(entries, ENTRY_NS, ENTRY_BURST_NS, env_now_ns(room->node->env));
+}
+
 static void add_participant(struct stage_room *room, struct stage_participant *p)
 {
-    p->member.role = p->credential.role;
-    p->member.seat = p->credential.seat;
     p->member.joined_ms = env_wall_ms(room->node->env);
     struct roster_member *rival = roster_rival(&room->roster, &p->member);
     if (rival != NULL) {
@@ -334,14 +363,25 @@ struct browser_refusal stage_room_enter(struct stage_rooms *rooms, const char *c
         return refusal;
     }
     struct stage_room *room = MAP_GET(&rooms->by_channel, channel, struct stage_room, channel);
-    if (room == NULL) {
+    const bool is_new = room == NULL;
+    if (is_new) {
         room = room_open(rooms, channel);
     }
     if (room == NULL) {
         return unavailable;
     }
+    const bool was_open = room->roster.stage.is_open;
     room->confirmed_ns = env_now_ns(rooms->node->env);
     follow(room, &stage);
+    if (is_new || stage.is_open != was_open) {
+        schedule_tick(room);
+    }
+    p->member.role = p->credential.role;
+    p->member.seat = p->credential.seat;
+    if (!may_enter_now(room, &p->member)) {
+        return (struct browser_refusal){BROWSER_UNAVAILABLE, "This page connects too often.",
+                                        false};
+    }
     add_participant(room, p);
     settle(room);
     tell(room, p);

@@ -35,16 +35,20 @@ struct roster_member *roster_rival(const struct roster *r, const struct roster_m
     if (newcomer->role != STAGE_AS_SOURCE) {
         return roster_person(r, newcomer->id);
     }
-    struct roster_member *oldest = NULL;
+    struct roster_member *quietest = NULL;
     unsigned n = 0;
     LIST_FOREACH(it, &r->members)
     {
         struct roster_member *m = ROSTER_MEMBER(it);
-        if (m->role == STAGE_AS_SOURCE && m->seat == newcomer->seat && n++ == 0) {
-            oldest = m;
+        if (m->role != STAGE_AS_SOURCE || m->seat != newcomer->seat) {
+            continue;
+        }
+        n++;
+        if (quietest == NULL || m->heard_ns < quietest->heard_ns) {
+            quietest = m;
         }
     }
-    return n >= ROSTER_SOURCES_EACH ? oldest : NULL;
+    return n >= ROSTER_SOURCES_EACH ? quietest : NULL;
 }
 
 bool roster_is_active(const struct roster *r, const struct roster_member *m)

@@ -51,6 +51,7 @@ struct roster_member {
     int64_t joined_ms;
     struct roster_origin origin;
 
+    uint64_t heard_ns; /* its last message */
     struct stage_status status;
     struct roster_routes routes;
 
@@ -91,7 +92,8 @@ void roster_init(struct roster *r, roster_random random, void *random_data);
 /* Speakers who are not in the stage stay members without pairs, until their owner removes them. */
 void roster_set_stage(struct roster *r, const struct stage *stage);
 
-/* The member that must leave before `newcomer` can join. NULL: none. */
+/* The member that must leave before `newcomer` can join. NULL: none. Of two sources, it is the one
+ * that has been silent longer, which is usually the newcomer's former socket. */
 struct roster_member *roster_rival(const struct roster *r, const struct roster_member *newcomer);
 void roster_join(struct roster *r, struct roster_member *m);
 void roster_leave(struct roster *r, struct roster_member *m);

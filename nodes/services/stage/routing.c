@@ -1,3 +1,8 @@
+/* A node goes through three steps:
+ *   `asked`      it gets a call without pairs, for the candidates
+ *   `forwarder`  it has replied, so the pairs are made for it
+ *   `working`    it has also accepted those
+ * A round of calls ends with a working node, or when all nodes have failed. */
 #include "nodes/services/stage/routing.h"
 
 #include <assert.h>
@@ -151,6 +156,12 @@ static bool has_failed(const struct stage_routing *s, uint32_t node_id)
     return false;
 }
 
+static void note_failure(struct stage_routing *s, uint32_t node_id)
+{
+    assert(s->n_failed < FAILED_MAX);
+    s->failed[s->n_failed++] = node_id;
+}
+
 static uint32_t next_node(const struct stage_routing *s)
 {
     if (s->forwarder != NO_NODE && !has_failed(s, s->forwarder)) {
@@ -195,7 +206,7 @@ static void ask_next(struct stage_routing *s)
         if (ask(s, id)) {
             return;
         }
-        s->failed[s->n_failed++] = id;
+        note_failure(s, id);
     }
     give_up(s);
     s->n_failed = 0;
@@ -275,7 +286,7 @@ static void on_reply(void *data, int rc, const void *reply)
     struct stage_routing *s = data;
     const Weir__StagePairsReply *message = reply;
     if (rc != 0 || message->n_routes != s->n_pages) {
-        s->failed[s->n_failed++] = s->asked;
+        note_failure(s, s->asked);
         ask_next(s);
         return;
     }

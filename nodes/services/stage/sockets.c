@@ -1,5 +1,6 @@
 #include "nodes/services/stage/sockets.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -10,7 +11,7 @@
 #include "nodes/services/forwarding/forward.h"
 #include "nodes/services/stage/page.h"
 
-#define CONNECTIONS_MAX 2048
+#define CONNECTIONS_MAX 16384 /* most are idle sources */
 /* Browsers answer these pings even in hidden tabs, whose timers are slowed down. */
 #define PING_INTERVAL_MS 5000
 /* A socket's note has the site's host, the asked host and the log-in, with a blank between them. */
@@ -49,6 +50,7 @@ static void write_note(const struct node *node, struct http_exchange *ex, char r
 static const char *read_host(const char *note, char ret_host[CONFIG_URL_MAX])
 {
     const size_t len = strcspn(note, " ");
+    assert(note[len] == ' ');
     (void)snprintf(ret_host, CONFIG_URL_MAX, "%.*s", (int)len, note);
     return note + len + 1;
 }

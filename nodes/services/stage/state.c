@@ -28,20 +28,23 @@ static bool sees(const struct roster *r, const struct roster_member *reader,
     return roster_is_active(r, reader) && person->state != SPEAKER_WAITING;
 }
 
-static json_t *person_json(const struct roster *r, const struct speaker *person, const char *name)
+static json_t *person_json(const struct roster *r, const struct roster_member *reader,
+                           const struct speaker *person, const char *name)
 {
     const struct roster_member *m = roster_person(r, person->id);
     const struct stage_status status = m != NULL ? m->status : (struct stage_status){0};
     const bool may_mix = person->id == STAGE_HOST || person->broadcasts_to[0] != '\0';
-    return JSON_OBJECT(JSON_INT("id", person->id), JSON_TEXT("name", name),
-                       JSON_TEXT_OR_NULL("user", null_if_empty(person->user)),
-                       JSON_TEXT("state", speaker_state_names[person->state]),
-                       JSON_INT("seat", person->seat), JSON_FLAG("muted", person->is_muted),
-                       JSON_FLAG("may_broadcast", person->may_broadcast),
-                       JSON_TEXT_OR_NULL("broadcasts_to", null_if_empty(person->broadcasts_to)),
-                       JSON_FLAG("connected", m != NULL), JSON_FLAG("camera", status.has_camera),
-                       JSON_FLAG("microphone", status.has_microphone),
-                       JSON_FLAG("mixes", status.mixes && may_mix));
+    /* A speaker may use a pseudonym. */
+    const bool shows_user = reader->role == STAGE_AS_HOST || reader == m;
+    const char *user = shows_user ? null_if_empty(person->user) : NULL;
+    return JSON_OBJECT(
+        JSON_INT("id", person->id), JSON_TEXT("name", name), JSON_TEXT_OR_NULL("user", user),
+        JSON_TEXT("state", speaker_state_names[person->state]), JSON_INT("seat", person->seat),
+        JSON_FLAG("muted", person->is_muted), JSON_FLAG("may_broadcast", person->may_broadcast),
+        JSON_TEXT_OR_NULL("broadcasts_to", null_if_empty(person->broadcasts_to)),
+        JSON_FLAG("connected", m != NULL), JSON_FLAG("camera", status.has_camera),
+        JSON_FLAG("microphone", status.has_microphone),
+        JSON_FLAG("mixes", status.mixes && may_mix));
 }
 
 static json_t *people_json(const struct roster *r, const struct roster_member *reader,
@@ -50,12 +53,12 @@ static json_t *people_json(const struct roster *r, const struct roster_member *r
     static const struct speaker host = {.id = STAGE_HOST, .state = SPEAKER_ON_AIR};
     json_t *people = json_array();
     if (sees(r, reader, &host)) {
-        people = json_with_element(people, person_json(r, &host, host_name));
+        people = json_with_element(people, person_json(r, reader, &host, host_name));
     }
     for (unsigned i = 0; i < r->stage.n_speakers; i++) {
         const struct speaker *speaker = &r->stage.speakers[i];
         if (sees(r, reader, speaker)) {
-            people = json_with_element(people, person_json(r, speaker, speaker->name));
+            people = json_with_element(people, person_json(r, reader, speaker, speaker->name));
         }
     }
     return people;

@@ -6,6 +6,13 @@
 #include "base/crc32c.h"
 #include "proto/calls/stage_room.pb-c.h"
 
+/* Each channel has its own order, so the rooms spread over the homes. A CRC alone is linear, and
+ * would give one of three homes half of them. */
+static uint64_t rank_of(const char *channel, uint32_t node_id)
+{
+    return crc32c(node_id, channel, strlen(channel)) * UINT64_C(0x9e3779b97f4a7c15);
+}
+
 bool stage_claim_wins(const char *channel, const struct stage_claim *a, const struct stage_claim *b)
 {
     if ((a->room != 0) != (b->room != 0)) {
@@ -22,9 +29,7 @@ bool stage_claim_wins(const char *channel, const struct stage_claim *a, const st
     if (a->can_open != b->can_open) {
         return a->can_open;
     }
-    /* Each channel has its own order, so the rooms spread over the homes. */
-    const size_t len = strlen(channel);
-    return crc32c(a->node_id, channel, len) > crc32c(b->node_id, channel, len);
+    return rank_of(channel, a->node_id) > rank_of(channel, b->node_id);
 }
 
 void stage_survey_cancel(struct stage_survey *survey)

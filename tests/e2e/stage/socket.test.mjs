@@ -27,7 +27,7 @@ const pages = [];
 before(async () => {
   setTiming({ STAGE_HELLO: 3000 });
   // The front node is no home, and the rooms at n3 need the forwarder of another node.
-  const lines = { f1: 'node.home = no', n3: 'node.roles = log transcode edge chat api' };
+  const lines = { f1: 'node.home = no', n3: 'stage.per_node = 0' };
   const options = { https: true, whip: true, fronts: 1, configOf: (name) => lines[name] };
   cluster = await Cluster.start(CONFIG, undefined, 3, options);
   [front] = cluster.fronts;
@@ -209,11 +209,37 @@ test('a newer page replaces the older one, and a seat has two sources', async ()
   const newHost = await enter(hostRole, cluster.nodes[0]);
   const newSpeaker = await enter(asSpeaker(ada), cluster.nodes[1]);
   const role = asSource(await api.source(1));
-  const sources = [await enter(role), await enter(role), await enter(role)];
-  for (const page of [host, speaker, sources[0]]) assert.equal(await page.ended(), 'replaced');
+  const [alive, silent] = [await enter(role), await enter(role)];
+  await alive.ping();
+  await enter(role);
+  for (const page of [host, speaker, silent]) assert.equal(await page.ended(), 'replaced');
   await newHost.pairedWith(ada.id);
   await newSpeaker.pairedWith(HOST, SOURCE, SOURCE);
   await reaches(PAIRS, 3);
+});
+
+test('a speaker who connects too often must wait, and keeps the last socket', async () => {
+  const { name, ada, host } = await talk();
+  const greet = async () => {
+    const page = await StagePage.greet(front.inner, name, asSpeaker(ada));
+    pages.push(page);
+    return /too often/.test(page.received[0].message);
+  };
+  await until('a refusal', greet, 30_000, 0);
+  await pages.at(-2).ping();
+  await host.pairedWith(ada.id);
+});
+
+test("the suspension of a co-streamer's channel ends that broadcast of the stage", async () => {
+  const [{ name, api, enter, hostRole }, other] = [await show(), await show()];
+  const bo = await api.admit('Bo', 'on_air', other.owner.token);
+  await api.change(bo, { may_broadcast: true });
+  await api.must('PUT', `/speakers/${bo.id}/broadcast`, { channel: other.name }, other.owner.token);
+  const host = await enter(hostRole);
+  assert.deepEqual(host.state.channels, [name, other.name]);
+  await cluster.admin('PUT', `/api/admin/channels/${other.name}/suspension`, { reason: 'spam' });
+  await host.wait('one channel', () => host.state.channels.length === 1);
+  await until('its record', async () => (await api.must('GET', '')).channels.length === 1);
 });
 
 test('a key works only in its own role, seat and channel', async () => {
@@ -348,7 +374,7 @@ test('a frozen node that returns gives up its room', async (t) => {
 /** A talk whose room is at the node without a forwarder. Its pages are connected to that node. */
 async function talkAtThird() {
   const third = cluster.nodes[2];
-  for (;;) {
+  for (let tries = 0; tries < 40; tries++) {
     const stage = await show();
     const host = await stage.enter(stage.hostRole, third);
     if ((await nodeWith('weir_stage_rooms')) === third) {
@@ -360,6 +386,7 @@ async function talkAtThird() {
     host.close();
     await reaches('weir_stage_rooms', 0);
   }
+  throw new Error(`no room has opened at ${third.name}`);
 }
 
 test('when the forwarder is killed or frozen, connected pages get new pairs', async (t) => {

@@ -149,18 +149,20 @@ static void source__passes_to_the_next_speaker_in_its_seat(void **state)
     assert_string_equal(pairs_text(), "4-s1");
 }
 
-static void rival__is_the_same_person_or_the_oldest_of_two_sources(void **state)
+static void rival__is_the_same_person_or_the_quieter_of_two_sources(void **state)
 {
     (void)state;
-    const struct roster_member *source = join(new_source(1));
+    struct roster_member *source = join(new_source(1));
     assert_null(roster_rival(&roster, new_person(STAGE_HOST)));
     const struct roster_member *host = join(new_person(STAGE_HOST));
     const struct roster_member *ada = join(new_person(ADA));
     assert_ptr_equal(roster_rival(&roster, new_person(STAGE_HOST)), host);
     assert_ptr_equal(roster_rival(&roster, new_person(ADA)), ada);
-    join(new_source(1));
+    const struct roster_member *second = join(new_source(1));
     assert_null(roster_rival(&roster, new_source(2)));
     assert_ptr_equal(roster_rival(&roster, new_source(1)), source);
+    source->heard_ns = 1;
+    assert_ptr_equal(roster_rival(&roster, new_source(1)), second);
 }
 
 static void description__passes_once_for_each_side_in_order(void **state)
@@ -223,6 +225,18 @@ static void state__has_only_the_own_credentials_and_candidates(void **state)
     assert_true(learns(ada, "\"port\":9002") && learns(ada, "turn-secret"));
     assert_false(learns(ada, sides[ROSTER_OFFERER].password));
     assert_false(learns(ada, "\"port\":9001") || learns(ada, "hers"));
+}
+
+static void account__is_shown_only_to_the_host_and_its_user(void **state)
+{
+    (void)state;
+    memcpy(stage.speakers[0].user, "lovelace", sizeof("lovelace"));
+    set_state(ADA, SPEAKER_ON_AIR);
+    set_state(BO, SPEAKER_ON_AIR);
+    assert_true(learns(join(new_person(STAGE_HOST)), "lovelace"));
+    assert_true(learns(join(new_person(ADA)), "lovelace"));
+    assert_false(learns(join(new_person(BO)), "lovelace"));
+    assert_false(learns(join(new_source(ADA)), "lovelace"));
 }
 
 static void mixes__counts_only_for_those_who_broadcast(void **state)
@@ -311,10 +325,11 @@ int main(void)
         TEST(pairs__follow_admission_and_air),
         TEST(full_stage__has_all_pairs_until_it_closes),
         TEST(source__passes_to_the_next_speaker_in_its_seat),
-        TEST(rival__is_the_same_person_or_the_oldest_of_two_sources),
+        TEST(rival__is_the_same_person_or_the_quieter_of_two_sources),
         TEST(description__passes_once_for_each_side_in_order),
         TEST(state__shows_each_page_only_its_people),
         TEST(state__has_only_the_own_credentials_and_candidates),
+        TEST(account__is_shown_only_to_the_host_and_its_user),
         TEST(mixes__counts_only_for_those_who_broadcast),
         TEST(state__is_whole_or_missing_without_memory),
         TEST(claims__have_one_order),
