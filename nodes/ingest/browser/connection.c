@@ -182,7 +182,7 @@ static const struct publisher_ops ops = {
 static void admit(struct browser_connection *c)
 {
     const struct node *node = c->owner->node;
-    const struct browser_refusal refusal = browser_check_right(node, &c->pass, c->channel);
+    const struct page_refusal refusal = page_login_check(node, &c->pass, c->channel);
     if (refusal.is_lasting) {
         (void)auth_failed(node->auth, ops.protocol, c->peer, refusal.code);
     }
@@ -200,10 +200,10 @@ static void admit(struct browser_connection *c)
 static void refuse_unready(struct browser_connection *c)
 {
     const struct node *node = c->owner->node;
-    if (c->socket != NULL && browser_check_right(node, &c->pass, c->channel).code == NULL) {
+    if (c->socket != NULL && page_login_check(node, &c->pass, c->channel).code == NULL) {
         presence_report(node, c->channel);
     }
-    refuse(c, BROWSER_UNAVAILABLE, "This server can't check log-ins now, try again.");
+    refuse(c, PAGE_UNAVAILABLE, "This server can't check log-ins now, try again.");
 }
 
 static void on_caught_up(struct view_catch_up *barrier, int status)
@@ -277,7 +277,7 @@ static bool require_channel(struct browser_connection *c)
 {
     bool is_live = session_progress(c->base.session).is_live;
     if (!is_live) {
-        refuse(c, BROWSER_UNAVAILABLE, "The connection has stalled. Connect again.");
+        refuse(c, PAGE_UNAVAILABLE, "The connection has stalled. Connect again.");
     }
     return is_live;
 }
@@ -288,7 +288,7 @@ void browser_connection_receive(struct browser_connection *c, const uint8_t *dat
     int rc = browser_read(&c->reader, data, n, &m);
     c->silent_ticks = 0;
     if (rc == WEIR_ENOMEM) {
-        refuse(c, BROWSER_UNAVAILABLE, "The server is out of memory.");
+        refuse(c, PAGE_UNAVAILABLE, "The server is out of memory.");
     } else if (rc < 0 || c->state != (m.type == BROWSER_HELLO ? GREETING : LIVE)) {
         refuse(c, "malformed", "This message is malformed, too large, or out of order.");
     } else if (c->state == GREETING) {
@@ -316,8 +316,7 @@ void browser_connection_closed(struct browser_connection *c)
 /* Asked regularly, because a log-in also ends without a record: when it expires. */
 static void check_right(struct browser_connection *c)
 {
-    const struct browser_refusal refusal =
-        browser_check_right(c->owner->node, &c->pass, c->channel);
+    const struct page_refusal refusal = page_login_check(c->owner->node, &c->pass, c->channel);
     if (refusal.code != NULL) {
         refuse(c, refusal.code, refusal.text);
     }
@@ -338,7 +337,7 @@ static void on_tick(struct env_timer *timer)
         c->silent_ticks = 0;
     }
     if ((c->state == GREETING || c->state == LIVE) && ++c->silent_ticks > SILENT_TICKS) {
-        refuse(c, BROWSER_UNAVAILABLE, "Nothing has come for 10 seconds.");
+        refuse(c, PAGE_UNAVAILABLE, "Nothing has come for 10 seconds.");
         return;
     }
     if (c->state < LIVE || (c->state == LIVE && !require_channel(c))) {

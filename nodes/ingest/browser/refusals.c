@@ -19,5 +19,5 @@ const char *browser_code_of(const char *text)
             return codes[i].code;
         }
     }
-    return BROWSER_UNAVAILABLE;
+    return PAGE_UNAVAILABLE;
 }

@@ -92,8 +92,8 @@ static void check_right(struct env_timer *timer)
     if (p->caller.input == NULL) {
         return;
     }
-    const struct browser_refusal refusal =
-        browser_check_right(p->caller.input->node, &p->pass, p->channel);
+    const struct page_refusal refusal =
+        page_login_check(p->caller.input->node, &p->pass, p->channel);
     if (refusal.code == NULL) {
         env_timer_start(timer, RIGHT_US, check_right);
         return;

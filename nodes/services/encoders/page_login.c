@@ -18,30 +18,30 @@ static int find_role(struct views *views, const char *channel, const char *user,
     return rc;
 }
 
-struct browser_refusal browser_check_right(const struct node *node, const struct pass *pass,
-                                           const char *channel)
+struct page_refusal page_login_check(const struct node *node, const struct pass *pass,
+                                     const char *channel)
 {
     struct account_identity id;
     enum account_role role = ACCOUNT_NONE;
     if (pass->expires_ms != 0 && env_wall_ms(node->env) >= pass->expires_ms) {
-        return (struct browser_refusal){BROWSER_UNAVAILABLE, "The pass has expired.", false};
+        return (struct page_refusal){PAGE_UNAVAILABLE, "The pass has expired.", false};
     }
     int rc = pass_find_user(node->views, pass, &id);
     if (rc == WEIR_EAUTH) {
-        return (struct browser_refusal){"unauthorized", "This log-in or token has ended.", true};
+        return (struct page_refusal){"unauthorized", "This log-in or token has ended.", true};
     }
     if (rc == 0 && (account_has_scope(&id, ACCOUNT_SESSION) || account_has_scope(&id, "channel"))) {
         rc = find_role(node->views, channel, id.user.name, &role);
     }
     if (rc != 0 && rc != WEIR_ENOTFOUND) {
-        return (struct browser_refusal){BROWSER_UNAVAILABLE, "Log-ins can't be checked.", false};
+        return (struct page_refusal){PAGE_UNAVAILABLE, "Log-ins can't be checked.", false};
     }
     if (role < ACCOUNT_OWNER) {
-        return (struct browser_refusal){
+        return (struct page_refusal){
             "forbidden", "This needs the owner's log-in, or a token with the scope 'channel'.",
             true};
     }
-    return (struct browser_refusal){0};
+    return (struct page_refusal){0};
 }
 
 void page_login_write_note(const struct node *node, struct http_exchange *ex,

@@ -7,18 +7,18 @@
 
 #define PAGE_LOGIN_NOTE_SIZE (1 + ACCOUNT_SECRET_MAX)
 
-#define BROWSER_UNAVAILABLE "unavailable"
+#define PAGE_UNAVAILABLE "unavailable"
 
 /* The code chooses the page's text, and whether it tries again. */
-struct browser_refusal {
+struct page_refusal {
     const char *code; /* NULL: none */
     const char *text;
     bool is_lasting; /* the user lacks the right */
 };
 
 /* Those who may make a channel's stream key may broadcast on it. */
-struct browser_refusal browser_check_right(const struct node *node, const struct pass *pass,
-                                           const char *channel);
+struct page_refusal page_login_check(const struct node *node, const struct pass *pass,
+                                     const char *channel);
 
 /* A note carries the request's cookie to its WebSocket (ws_note). Without a cookie that counts, the
  * pass has no token. */

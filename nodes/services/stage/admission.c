@@ -2,28 +2,28 @@
 
 #include "nodes/site/stage/right.h"
 
-static const struct browser_refusal closed = {"closed", "The stage is closed.", true};
-static const struct browser_refusal removed = {"removed", "You are no longer on this stage.", true};
-static const struct browser_refusal wrong_key = {"unauthorized", "This key is wrong or has ended.",
-                                                 true};
-static const struct browser_refusal forbidden = {"forbidden",
-                                                 "This channel can't have a stage now.", true};
+static const struct page_refusal closed = {"closed", "The stage is closed.", true};
+static const struct page_refusal removed = {"removed", "You are no longer on this stage.", true};
+static const struct page_refusal wrong_key = {"unauthorized", "This key is wrong or has ended.",
+                                              true};
+static const struct page_refusal forbidden = {"forbidden", "This channel can't have a stage now.",
+                                              true};
 
-static struct browser_refusal refusal_of(int rc, struct browser_refusal if_refused)
+static struct page_refusal refusal_of(int rc, struct page_refusal if_refused)
 {
     if (rc == 0) {
-        return (struct browser_refusal){0};
+        return (struct page_refusal){0};
     }
     if (rc == WEIR_EAUTH) {
         return if_refused;
     }
-    return (struct browser_refusal){BROWSER_UNAVAILABLE, "Rights can't be checked now.", false};
+    return (struct page_refusal){PAGE_UNAVAILABLE, "Rights can't be checked now.", false};
 }
 
-static struct browser_refusal check_host(const struct node *node, const struct stage *stage,
-                                         const struct pass *pass)
+static struct page_refusal check_host(const struct node *node, const struct stage *stage,
+                                      const struct pass *pass)
 {
-    const struct browser_refusal refusal = browser_check_right(node, pass, stage->channel);
+    const struct page_refusal refusal = page_login_check(node, pass, stage->channel);
     if (refusal.code != NULL) {
         return refusal;
     }
@@ -33,8 +33,8 @@ static struct browser_refusal check_host(const struct node *node, const struct s
     return refusal_of(stage_right_check(node, stage->channel, ""), forbidden);
 }
 
-static struct browser_refusal check_speaker(const struct node *node, const struct stage *stage,
-                                            const char *key, uint32_t *ret_id)
+static struct page_refusal check_speaker(const struct node *node, const struct stage *stage,
+                                         const char *key, uint32_t *ret_id)
 {
     const struct speaker *speaker = NULL;
     const int rc = stage_speaker_key_check(node, stage, key, &speaker);
@@ -48,8 +48,8 @@ static struct browser_refusal check_speaker(const struct node *node, const struc
     return refusal_of(stage_right_check(node, stage->channel, speaker->user), removed);
 }
 
-static struct browser_refusal check_source(const struct node *node, const struct stage *stage,
-                                           const struct stage_credential *credential)
+static struct page_refusal check_source(const struct node *node, const struct stage *stage,
+                                        const struct stage_credential *credential)
 {
     const int rc = stage_source_key_check(node, stage, credential->seat, credential->key);
     if (rc != 0) {
@@ -58,9 +58,9 @@ static struct browser_refusal check_source(const struct node *node, const struct
     return refusal_of(stage_right_check(node, stage->channel, ""), forbidden);
 }
 
-struct browser_refusal stage_admission_check(const struct node *node, const struct stage *stage,
-                                             const struct stage_credential *credential,
-                                             uint32_t *ret_id)
+struct page_refusal stage_admission_check(const struct node *node, const struct stage *stage,
+                                          const struct stage_credential *credential,
+                                          uint32_t *ret_id)
 {
     *ret_id = STAGE_HOST;
     if (credential->role == STAGE_AS_HOST) {

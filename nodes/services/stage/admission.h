@@ -16,8 +16,8 @@ struct stage_credential {
 
 /* A refusal that is not lasting means that this node can't tell now. Without a refusal, `ret_id` is
  * the speaker's id, or else STAGE_HOST. */
-struct browser_refusal stage_admission_check(const struct node *node, const struct stage *stage,
-                                             const struct stage_credential *credential,
-                                             uint32_t *ret_id);
+struct page_refusal stage_admission_check(const struct node *node, const struct stage *stage,
+                                          const struct stage_credential *credential,
+                                          uint32_t *ret_id);
 
 #endif

@@ -68,14 +68,13 @@ static void refuse_malformed(struct stage_page *page)
 
 static void on_deadline(struct env_timer *timer)
 {
-    refuse(timer->data, BROWSER_UNAVAILABLE, "No hello has come in time.");
+    refuse(timer->data, PAGE_UNAVAILABLE, "No hello has come in time.");
 }
 
 static void enter(struct stage_page *page)
 {
     STATE_CHANGE(page_states, page->state, ENTERED);
-    const struct browser_refusal refusal =
-        stage_room_enter(page->rooms, page->channel, &page->base);
+    const struct page_refusal refusal = stage_room_enter(page->rooms, page->channel, &page->base);
     if (refusal.code == NULL) {
         return;
     }
@@ -88,7 +87,7 @@ static void enter(struct stage_page *page)
 
 static void refuse_unready(struct stage_page *page)
 {
-    refuse(page, BROWSER_UNAVAILABLE, "This server can't check rights now. Connect again.");
+    refuse(page, PAGE_UNAVAILABLE, "This server can't check rights now. Connect again.");
 }
 
 static void on_caught_up(struct view_catch_up *barrier, int status)
@@ -190,7 +189,7 @@ void stage_page_receive(struct stage_page *page, const uint8_t *text, size_t n, 
     }
     if (!token_bucket_take(&page->messages, cost_ns, MESSAGE_BURST_NS, now_ns)) {
         metric_add(limited, 1);
-        refuse(page, BROWSER_UNAVAILABLE, "This page has sent too much.");
+        refuse(page, PAGE_UNAVAILABLE, "This page has sent too much.");
         return;
     }
     if (is_binary || stage_message_read(text, n, &message) != 0) {

@@ -116,7 +116,7 @@ static void room_close(struct stage_room *room, const char *reason)
 {
     LIST_FOREACH_SAFE(it, next, &room->roster.members)
     {
-        dismiss(participant_of(ROSTER_MEMBER(it)), BROWSER_UNAVAILABLE,
+        dismiss(participant_of(ROSTER_MEMBER(it)), PAGE_UNAVAILABLE,
                 "The room moves to another server. Connect again.");
     }
     log_info("stage_room_closed", "channel=%s reason=%s", room->channel, reason);
@@ -251,7 +251,7 @@ static void follow(struct stage_room *room, const struct stage *stage)
     {
         struct stage_participant *p = participant_of(ROSTER_MEMBER(it));
         uint32_t id = 0;
-        const struct browser_refusal refusal =
+        const struct page_refusal refusal =
             stage_admission_check(room->node, stage, &p->credential, &id);
         if (refusal.code != NULL) {
             dismiss(p, refusal.code, refusal.text);
@@ -347,17 +347,17 @@ static void add_participant(struct stage_room *room, struct stage_participant *p
     room->has_news = true;
 }
 
-struct browser_refusal stage_room_enter(struct stage_rooms *rooms, const char *channel,
-                                        struct stage_participant *p)
+struct page_refusal stage_room_enter(struct stage_rooms *rooms, const char *channel,
+                                     struct stage_participant *p)
 {
-    static const struct browser_refusal unavailable = {
-        BROWSER_UNAVAILABLE, "This server can't open the room now. Connect again.", false};
+    static const struct page_refusal unavailable = {
+        PAGE_UNAVAILABLE, "This server can't open the room now. Connect again.", false};
     struct stage stage;
     assert(p->room == NULL);
     if (!may_have_room(rooms, channel) || read_stage(rooms->node, channel, &stage) != 0) {
         return unavailable;
     }
-    const struct browser_refusal refusal =
+    const struct page_refusal refusal =
         stage_admission_check(rooms->node, &stage, &p->credential, &p->member.id);
     if (refusal.code != NULL) {
         return refusal;
@@ -379,13 +379,12 @@ struct browser_refusal stage_room_enter(struct stage_rooms *rooms, const char *c
     p->member.role = p->credential.role;
     p->member.seat = p->credential.seat;
     if (!may_enter_now(room, &p->member)) {
-        return (struct browser_refusal){BROWSER_UNAVAILABLE, "This page connects too often.",
-                                        false};
+        return (struct page_refusal){PAGE_UNAVAILABLE, "This page connects too often.", false};
     }
     add_participant(room, p);
     settle(room);
     tell(room, p);
-    return (struct browser_refusal){0};
+    return (struct page_refusal){0};
 }
 
 void stage_room_leave(struct stage_participant *p)

@@ -32,8 +32,8 @@ struct stage_claim stage_rooms_claim(const struct stage_rooms *rooms, const char
 void stage_rooms_close(struct stage_rooms *rooms);
 
 /* Opens the room if necessary. The views must have caught up. The caller reports a refusal. */
-struct browser_refusal stage_room_enter(struct stage_rooms *rooms, const char *channel,
-                                        struct stage_participant *p);
+struct page_refusal stage_room_enter(struct stage_rooms *rooms, const char *channel,
+                                     struct stage_participant *p);
 /* Does nothing for one that is in no room. */
 void stage_room_leave(struct stage_participant *p);
 /* Takes a status, a description or a restart from a participant in a room. */

@@ -10,6 +10,7 @@ import { join as signUp } from '../lib/site.mjs';
 import { StageApi } from '../lib/stage/api.mjs';
 import { asHost, asSource, asSpeaker, StagePage } from '../lib/stage/socket.mjs';
 import { setTiming } from '../lib/time/timing.mjs';
+import { IceAgent } from '../lib/whip/ice_agent.mjs';
 
 const HOST = 0;
 const SOURCE = -1;
@@ -158,18 +159,74 @@ test('a description reaches only the other side, and a restart replaces the pair
   assert.notEqual(host.pairWith(ada.id).password, pair.password);
 });
 
-test('no page learns an address or a host that another one has shown', async () => {
-  const { api, enter, hostRole } = await show();
+test('no page learns an address or a host that another one has shown', async (t) => {
+  // Its candidates have the host of each page's request.
+  const prepare = (node) => node.cluster.rewrite(node, `whip.public = :${node.ports.rtmps}`);
+  const options = { whip: true, prepare, direct: 'a proxy would replace the host' };
+  const single = await Cluster.start('', undefined, 1, options);
+  t.after(() => single.stop());
+  const [node] = single.nodes;
+  const owner = await account(single, 'mara');
+  await single.create('/api/admin/channels', { name: 'mara', owner: 'mara' });
+  const api = await StageApi.open(node, 'mara', owner.token);
+  const enter = (role, shown) => StagePage.join(node.inner, 'mara', role, shown);
   const ada = await api.admit('Ada', 'on_air');
-  const shown = { localAddress: '127.0.0.77', headers: { host: '127.0.0.78' } };
-  const speaker = await enter(asSpeaker(ada), front, shown);
-  const host = await enter(hostRole, front, { localAddress: '127.0.0.79' });
+  const forged = { localAddress: '127.0.0.77', headers: { host: '127.0.0.78' } };
+  const speaker = await enter(asSpeaker(ada), forged);
+  const host = await enter(asHost(owner.token), { localAddress: '127.0.0.79' });
   const source = await enter(asSource(await api.source(1)));
   await speaker.pairedWith(HOST, SOURCE);
   await host.pairedWith(ada.id);
   await source.pairedWith(ada.id);
+  assert.equal(speaker.state.candidates[0].host, '127.0.0.78');
   assert.doesNotMatch(JSON.stringify([host.received, source.received]), /127\.0\.0\.7[78]/);
   assert.doesNotMatch(JSON.stringify([speaker.received, source.received]), /127\.0\.0\.79/);
+});
+
+/** Connects two pages through the forwarder. Returns their agents, the offerer's first. */
+async function connectAgents(t, offerer, answerer) {
+  const agents = [];
+  for (const [page, peer] of [
+    [offerer, answerer],
+    [answerer, offerer],
+  ]) {
+    const pair = page.pairWith(peer.state.you);
+    const agent = new IceAgent(page.state.candidates[0].port, 'udp');
+    t.after(() => agent.close());
+    Object.assign(agent.side, { ufrag: pair.ufrag, password: pair.password });
+    page.describe(pair, 'v=0', { ufrag: agent.side.peerUfrag, password: agent.side.peerPassword });
+    await page.ping();
+    agents.push(agent);
+  }
+  await Promise.all(agents.map((agent) => agent.connect()));
+  return agents;
+}
+
+function reachesAgent(from, to, packet) {
+  return until('the packet', () => {
+    from.send(packet);
+    return to.media.some((received) => received.equals(packet));
+  });
+}
+
+test('the packets of a removed speaker stop, even if the page goes on', async (t) => {
+  const { api, enter, ada, host, speaker } = await talk();
+  const other = await enter(asSpeaker(await api.admit('Bo')));
+  await other.pairedWith(HOST, ada.id);
+  await host.pairedWith(ada.id, other.state.you);
+  const [listener, removed] = await connectAgents(t, host, speaker);
+  const staying = await connectAgents(t, host, other);
+  await reachesAgent(removed, listener, Buffer.of(128, 1));
+  speaker.socket.pause();
+  await api.remove(ada);
+  await reaches(PAIRS, 1);
+  const isHeard = async (packet) => {
+    removed.send(packet);
+    await reachesAgent(...staying, packet);
+    return listener.media.some((received) => received.equals(packet));
+  };
+  await isHeard(Buffer.of(128, 2)); // by then the process has the node's message
+  assert.equal(await isHeard(Buffer.of(128, 3)), false);
 });
 
 test('a removal, a ban, new URLs and the end of the stage dismiss their pages', async (t) => {
@@ -303,7 +360,7 @@ test('malformed, large and too many messages end a socket, as does no hello', as
   const flood = await connect();
   for (let i = 0; i < 1000; i++) flood.send({ type: 'ping' });
   await flood.ended();
-  assert.match(flood.received.at(-1).message, /too much/);
+  await reaches('weir_stage_rate_limited_total', 1); // the reset may have discarded its error
 
   const nameless = await connect();
   const timer = setInterval(() => nameless.send({ type: 'ping' }), 200);
