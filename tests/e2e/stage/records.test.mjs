@@ -7,7 +7,7 @@ import { after, before, test } from 'node:test';
 import { PushService } from '../accounts/push_service.mjs';
 import { Cluster, freePorts, until } from '../lib/cluster.mjs';
 import { allNodes } from '../lib/homes.mjs';
-import { Member, OPEN_SITE } from '../lib/members.mjs';
+import { Member } from '../lib/members.mjs';
 import { Mailbox, Person } from '../lib/people.mjs';
 import { SMALL } from '../lib/recording.mjs';
 import { Backup } from '../lib/restore.mjs';
@@ -20,9 +20,9 @@ before(async () => {
   const [mailPort, pushPort] = await freePorts(2);
   mailbox = await Mailbox.open(mailPort);
   pushes = await PushService.open(pushPort, folder);
-  const config = `${OPEN_SITE}
-${SMALL}
-limits.request_ms_per_address = 0
+  const config = `${SMALL}
+accounts.signup = open
+media.ladder = none
 stage.per_account = 1
 media.grace_ms = 1000
 mail.server = smtp://127.0.0.1:${mailPort}
@@ -93,7 +93,8 @@ test('of five parallel admissions, three get a seat', async () => {
   const focus = await host.must('PATCH', path, { layout: 'focus', featured: people[second].id });
   assert.deepEqual([focus.layout, focus.featured], ['focus', people[second].id]);
   assert.equal((await host.ask('PATCH', path, { featured: waiting.id })).field, 'featured');
-  for (let i = 0; i < 2; i++) await visitor.must('POST', `${path}/leave`, people[second].data);
+  const { key } = people[second];
+  for (let i = 0; i < 2; i++) await visitor.must('POST', `${path}/leave`, { key });
   assert.equal((await change(waiting.id, { state: 'on_air' })).seat, 2);
 
   const closed = await host.must('PATCH', path, { open: false });
@@ -248,7 +249,7 @@ test('an invited chatter is told in the chat, by push and by mail', async (t) =>
   pushes.key = (await ivy.must('GET', '/api/me/notifications')).push_key;
   await ivy.must('POST', '/api/me/push', browser.subscription);
   const chats = [await ivy.chat(t, 'talk'), await bystander.chat(t, 'talk')];
-  const mails = () => mailbox.mails.filter(({ text }) => text.includes('/-/stage/talk#'));
+  const mails = () => mailbox.mails.map(({ text }) => text.replace(/=\r\n/g, '')).join();
 
   const first = await newLink({ user: 'Ivy' });
   await chats[0].sees('invited', { room: 'talk' });
@@ -256,8 +257,8 @@ test('an invited chatter is told in the chat, by push and by mail', async (t) =>
   assert.equal(browser.messages[0].url, `/-/stage/talk#${first.key}`);
   await ivy.must('PUT', '/api/me/notifications', { live_push: true, live_email: true });
   const second = await newLink({ user: 'ivy' });
-  await until('a mail and a push', () => mails().length > 0 && browser.messages.length === 2);
-  assert.ok(mails().every(({ text }) => !text.replace(/=\r\n/g, '').includes(first.key)));
+  await until('a mail and a push', () => mails().includes(second.key) && browser.messages.length === 2);
+  assert.ok(!mails().includes(first.key));
 
   const ownLinks = async (person) => (await person.must('GET', `${path}/own-links`)).links;
   assert.deepEqual(
