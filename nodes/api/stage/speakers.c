@@ -47,6 +47,7 @@ static bool read_change(struct api_request *req, Weir__SpeakerSet *m)
     }
     m->muted = read_switch(req, "muted");
     m->may_broadcast = read_switch(req, "may_broadcast");
+    (void)staff_reason(req);
     const bool is_host = api_has_right(req, API_OWNER) && !req->who.has_narrow_scope;
     if (!is_host && (api_has(req, "state") || api_has(req, "may_broadcast"))) {
         api_error(req, 403, "forbidden", "only the host can change more than `muted`");
@@ -70,7 +71,7 @@ static void patch_speaker(struct api_request *req)
     Weir__SpeakerSet m = WEIR__SPEAKER_SET__INIT;
     const struct stage *stage = read_change(req, &m) ? stage_of_request(req) : NULL;
     const struct speaker *speaker = stage_speaker_of_path(req, stage);
-    if (speaker == NULL) {
+    if (stage == NULL || speaker == NULL) {
         return;
     }
     m.speaker = speaker->id;
@@ -90,6 +91,7 @@ static void patch_speaker(struct api_request *req)
 
 static void delete_speaker(struct api_request *req)
 {
+    (void)staff_reason(req);
     const struct speaker *speaker = stage_speaker_of_path(req, stage_of_request(req));
     if (speaker != NULL && stage_remove(req, speaker) && note_action(req, "remove", speaker)) {
         api_reply(req, 200, JSON_OBJECT(JSON_TEXT("id", req->id), JSON_FLAG("deleted", true)));
@@ -135,12 +137,14 @@ static void put_broadcast(struct api_request *req)
     if (!api_catch_up(req, VIEW_ACCOUNTS, wanted.broadcasts_to)) {
         return;
     }
-    if (strcmp(wanted.broadcasts_to, req->name) == 0 || !stage_may_broadcast(req->node, &wanted)) {
+    int rc = stage_broadcast_check(req->node, &wanted);
+    if (rc == WEIR_EAUTH || rc == WEIR_ENOTFOUND || strcmp(wanted.broadcasts_to, req->name) == 0) {
         api_field_error(req, "channel", 403, "forbidden",
                         "this needs another channel that you own");
-        return;
     }
-    submit_broadcast(req, speaker, wanted.broadcasts_to);
+    if (api_check(req, rc, "channel")) {
+        submit_broadcast(req, speaker, wanted.broadcasts_to);
+    }
 }
 
 static void delete_broadcast(struct api_request *req)

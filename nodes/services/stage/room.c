@@ -223,7 +223,7 @@ static void update_roster(struct stage_room *room, const struct stage *stored)
     memcpy(&stage, stored, sizeof(stage));
     for (unsigned i = 0; i < stage.n_speakers; i++) {
         struct speaker *speaker = &stage.speakers[i];
-        if (!stage_may_broadcast(room->node, speaker)) {
+        if (stage_broadcast_check(room->node, speaker) == WEIR_EAUTH) {
             memset(speaker->broadcasts_to, 0, sizeof(speaker->broadcasts_to));
         }
     }

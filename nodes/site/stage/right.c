@@ -1,5 +1,7 @@
 #include "nodes/site/stage/right.h"
 
+#include <string.h>
+
 #include "nodes/site/audience/standing.h"
 #include "nodes/site/channel_settings.h"
 #include "views/stop/stop.h"
@@ -26,14 +28,22 @@ int stage_right_check(const struct node *node, const char *channel, const char *
     return facts.user.ban == ACCESS_BAN_UNKNOWN ? WEIR_EUNAVAILABLE : WEIR_EAUTH;
 }
 
-bool stage_may_broadcast(const struct node *node, const struct speaker *speaker)
+int stage_broadcast_check(const struct node *node, const struct speaker *speaker)
 {
-    enum account_role role = ACCOUNT_NONE;
-    const char *channel = speaker->broadcasts_to;
-    return channel[0] != '\0' &&
-           accounts_channel_state_of(node->views, channel) == ACCOUNT_ACTIVE &&
-           accounts_channel_role(node->views, channel, speaker->user, &role) == 0 &&
-           role == ACCOUNT_OWNER;
+    struct account_channel channel;
+    const char *name = speaker->broadcasts_to;
+    if (name[0] == '\0') {
+        return WEIR_EAUTH;
+    }
+    if (views_stop_of_key(node->views, VIEW_ACCOUNTS, name) != NULL) {
+        return WEIR_EUNAVAILABLE;
+    }
+    int rc = accounts_channel(node->views, name, &channel);
+    if (rc != 0) {
+        return rc == WEIR_ENOTFOUND ? WEIR_ENOTFOUND : WEIR_EUNAVAILABLE;
+    }
+    const bool is_open = accounts_channel_state(node->views, &channel) == ACCOUNT_ACTIVE;
+    return is_open && strcmp(channel.owner, speaker->user) == 0 ? 0 : WEIR_EAUTH;
 }
 
 bool stage_is_recorded(const struct node *node, const struct stage *stage)

@@ -11,9 +11,9 @@
  * WEIR_EUNAVAILABLE: this node can't tell now. */
 int stage_right_check(const struct node *node, const char *channel, const char *user);
 
-/* False if the speaker's `broadcasts_to` is empty, or no longer a channel of theirs in good
- * standing. */
-bool stage_may_broadcast(const struct node *node, const struct speaker *speaker);
+/* For the speaker's `broadcasts_to`. WEIR_EAUTH: it is empty, or no channel of theirs in good
+ * standing. WEIR_ENOTFOUND: this node does not know it, which may be a lag. WEIR_EUNAVAILABLE. */
+int stage_broadcast_check(const struct node *node, const struct speaker *speaker);
 
 /* True if a channel that broadcasts the stage keeps recordings. */
 bool stage_is_recorded(const struct node *node, const struct stage *stage);

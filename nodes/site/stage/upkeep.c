@@ -40,7 +40,7 @@ static bool remove_if_barred(const struct node *node, const struct stage *stage,
 static bool end_broadcast_if_barred(const struct node *node, const struct stage *stage,
                                     const struct speaker *speaker)
 {
-    if (speaker->broadcasts_to[0] == '\0' || stage_may_broadcast(node, speaker)) {
+    if (speaker->broadcasts_to[0] == '\0' || stage_broadcast_check(node, speaker) != WEIR_EAUTH) {
         return false;
     }
     Weir__SpeakerBroadcast m = WEIR__SPEAKER_BROADCAST__INIT;

@@ -65,6 +65,7 @@ async function scene(name) {
     clipPlaylist: shows(clip.playlist, '#EXTM3U'),
     broadcast: shows(`${api}/broadcasts/${broadcast}`, broadcast),
     timeline: shows(`${api}/broadcasts/${broadcast}/timeline`, 'duration_ms'),
+    speakers: shows(`${api}/broadcasts/${broadcast}/speakers`, 'speakers'),
     broadcasts: shows(`${api}/broadcasts?personal=1`, broadcast),
     clip: shows(`${api}/clips/${clip.clip}`, clip.clip),
     clips: shows(`${api}/clips?personal=1`, clip.clip),

@@ -1,6 +1,8 @@
 // The stage's HTTP API. Each request goes to the next of four nodes, of which one is no home.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
+import { request } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -8,6 +10,7 @@ import { PushService } from '../accounts/push_service.mjs';
 import { Cluster, freePorts, until } from '../lib/cluster.mjs';
 import { allNodes } from '../lib/homes.mjs';
 import { Member } from '../lib/members.mjs';
+import { PROXY_ADDRESS } from '../lib/nginx.mjs';
 import { Mailbox, Person } from '../lib/people.mjs';
 import { SMALL } from '../lib/recording.mjs';
 import { Backup } from '../lib/restore.mjs';
@@ -158,6 +161,21 @@ test('a leaked link fills only its own places, and a flood leaves few records', 
   assert.equal((await host.must('GET', `${path}/links`)).links.length, 1);
 });
 
+test('one network address can ask only so often, whatever its link', async () => {
+  const { path, link, newLink } = await openStage('crowd');
+  const links = [link, await newLink(), await newLink()];
+  const ask = async (i, address) => {
+    const body = JSON.stringify({ link: links[i % links.length].key, name: 'Guest' });
+    const options = { localAddress: PROXY_ADDRESS, method: 'POST' };
+    const sent = request(`${cluster.nodes[i % 3].inner}${path}/speakers`, options);
+    const [answer] = await once(sent.setHeader('x-forwarded-for', address).end(body), 'response');
+    return answer.resume().statusCode;
+  };
+  for (let i = 0; i < 15; i++) assert.equal(await ask(i, '192.0.2.1'), 201);
+  assert.equal(await ask(0, '192.0.2.1'), 429);
+  assert.equal(await ask(0, '192.0.2.2'), 201);
+});
+
 test('names pass the gate, and a ban or suspension also ends a talk', async (t) => {
   const { host, ask, admit, names } = await openStage('gate');
   const [ben, sue, del] = await Promise.all(['ben', 'sue', 'del'].map((name) => user(name)));
@@ -220,9 +238,11 @@ test('the keys of a protected channel open only its stage, until it is transferr
   }
   const left = await visitor.ask('POST', `${path}/leave`, { key: link.key });
   assert.equal(outcome(left), '403 invalid_key');
-  assert.deepEqual((await host.must('GET', `${path}/sources`)).sources, sources);
-  const renewed = await host.must('POST', `${path}/sources/reset`);
-  assert.ok(renewed.sources.every(({ url }, i) => url !== sources[i].url));
+  const keysOf = (answer) => answer.sources.map(({ url }) => keyOf(url));
+  const keys = keysOf({ sources });
+  assert.deepEqual(keysOf(await host.must('GET', `${path}/sources`)), keys);
+  const renewed = keysOf(await host.must('POST', `${path}/sources/reset`));
+  assert.ok(renewed.every((key) => !keys.includes(key)));
 
   assert.equal(outcome(await invitation('club', link.key)), 200);
   await user('heir');

@@ -232,6 +232,18 @@ static void upkeep__ends_a_barred_broadcast_and_frees_a_barred_speakers_seat(voi
     assert_int_equal(stage_now()->n_speakers, 0);
 }
 
+static void upkeep__keeps_a_broadcast_whose_channel_it_does_not_know_yet(void **state)
+{
+    struct stage_upkeep upkeep = {0};
+    (void)state;
+    assert_int_equal(broadcast(join_as_co_streamer(), "noor", "newest"), VERDICT_OK);
+    run_upkeep(&upkeep, true);
+    assert_int_equal(n_written, 0);
+    create_channel("newest", CHANNEL);
+    run_upkeep(&upkeep, true);
+    assert_int_equal(n_written, 1);
+}
+
 #define WITH_STAGE(name) cmocka_unit_test_setup_teardown(name, set_up, stage_tear_down)
 
 int main(void)
@@ -243,6 +255,7 @@ int main(void)
         WITH_STAGE(stage__is_recorded_if_any_of_its_channels_is),
         WITH_STAGE(upkeep__keeps_a_stage_and_its_place_only_for_its_host),
         WITH_STAGE(upkeep__ends_a_barred_broadcast_and_frees_a_barred_speakers_seat),
+        WITH_STAGE(upkeep__keeps_a_broadcast_whose_channel_it_does_not_know_yet),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
