@@ -48,6 +48,7 @@ async function joinInFirefox(t, url, name) {
     'media.navigator.streams.fake': true,
     'media.navigator.permission.disabled': true,
     'media.navigator.audio.fake_frequency': hz,
+    'network.dns.localDomains': new URL(url).hostname,
   });
   t.after(() => browser.close());
   const page = await browser.newPage();
@@ -58,7 +59,10 @@ async function joinInFirefox(t, url, name) {
   await page.type('[name=name]', name);
   await until('the form', () => page.evaluate(press, 'Ask to join'));
   const heading = () => page.evaluate(() => document.querySelector('h1').textContent);
-  return { says: (text) => until(text, async () => (await heading()) === text) };
+  return {
+    says: (text) => until(text, async () => (await heading()) === text),
+    hears: (other) => page.waitForSelector(`li[aria-label=${other}] .speaking:not([hidden])`),
+  };
 }
 
 async function cutAppearance(t, owner, name) {
@@ -95,14 +99,15 @@ test('the recording has those who are on air, and nobody else', async (t) => {
   await stage.joinByLink(ana, linkAt(second, url), 'Ana');
   await host.getByText('Ana is waiting to join your stage.').waitFor();
   const ben = await joinInFirefox(t, linkAt(third, url), 'Ben');
-  for (const name of ['Ana', 'Ben']) await stage.admit(host, name);
   await stage.goLive(host);
   for (const name of ['Ana', 'Ben']) {
+    await stage.admit(host, name);
     await stage.hears(host, name);
     await stage.sees(host, name);
   }
   await stage.hears(ana, 'mara');
   await stage.hears(ana, 'Ben');
+  await ben.hears('mara');
   const scenes = new Scenes(host, 'host', first, 'mara');
   await scenes.record('both backstage', { heard: [], seen: [] });
 
@@ -131,10 +136,13 @@ test('the recording has those who are on air, and nobody else', async (t) => {
   const { reports } = await site.cluster.admin('GET', '/api/admin/reports');
   assert.equal(reports[0].speaker, speakers[0].id);
 
+  await stage.moveBackstage(host, 'Ana');
+  await stage.says(ana, 'You are backstage');
+  await scenes.record('Ana backstage again', { heard: [], seen: [] });
+
   await stage.closeStage(host);
   await stage.says(ana, 'The stage was closed.');
   assert.ok(await ana.evaluate(() => window.tracks.every((track) => track.readyState === 'ended')));
-  await scenes.record('stage closed', { heard: [], seen: [] });
   await scenes.check(t, await endBroadcast(host, first, 'mara'));
   await cutAppearance(t, owner, 'Ben');
 });

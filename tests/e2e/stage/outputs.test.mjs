@@ -23,6 +23,10 @@ after(async () => {
 function collectPlayers() {
   const { play } = HTMLMediaElement.prototype;
   window.players = new Set();
+  window.connections = 0;
+  window.RTCPeerConnection = class extends RTCPeerConnection {
+    number = ++window.connections;
+  };
   HTMLMediaElement.prototype.play = function () {
     window.players.add(this);
     return play.call(this);
@@ -31,7 +35,8 @@ function collectPlayers() {
 
 /** Runs in the page: the strongest frequency that it plays, to 100 Hz, and a pixel of its video. */
 async function output() {
-  const audible = [...window.players].filter((p) => p.srcObject && !p.muted && !p.paused);
+  const players = [...window.players, ...document.querySelectorAll('video')];
+  const audible = players.filter((p) => p.srcObject && !p.muted && !p.paused);
   const context = new AudioContext();
   const analyser = new AnalyserNode(context);
   for (const { srcObject } of audible) context.createMediaStreamSource(srcObject).connect(analyser);
@@ -87,7 +92,7 @@ test('a source plays its seat while that is on air, also after a reload', async 
   await stage.hears(host, 'Ana');
   await stage.hears(ana, 'mara');
   assert.deepEqual(await host.evaluate(() => window.tracks.map(({ kind }) => kind)), ['audio']);
-  await isEmpty(source);
+  assert.equal(await source.evaluate(() => window.connections), 0);
   await stage.putOnAir(host, 'Ana');
   await plays(source, 'Ana');
 

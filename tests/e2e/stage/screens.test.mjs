@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 import { chatLoaded, inspect, openPage } from '../lib/browser.mjs';
-import { Cluster, top, until } from '../lib/cluster.mjs';
+import { Cluster, freePorts, top, until } from '../lib/cluster.mjs';
 import { join } from '../lib/site.mjs';
 import { launchWithDevices } from '../studio/studio.mjs';
 import * as stage from './pages.mjs';
@@ -34,12 +34,15 @@ function tooWide() {
     .map((frame) => `${frame.localName}.${frame.className} ${frame.innerText.slice(0, 40)}`);
 }
 
+/** Runs in the page. */
+const devicesAreOff = () => window.tracks.every((track) => track.readyState === 'ended');
+
 async function looksRight(page, name) {
   for (const size of SIZES) {
     await page.setViewportSize(size);
-    if (size.width === 390 && !(await page.locator('dialog').count())) {
-      await stage.boxOf(page).evaluateAll((boxes) => boxes[0]?.scrollIntoView());
-    }
+    await page.evaluate(() =>
+      document.querySelector('.host-box, .desk-speakers')?.scrollIntoView({ block: 'center' }),
+    );
     await inspect(page, `${name}-${size.width}`);
     assert.deepEqual(await page.evaluate(tooWide), [], `${name} at ${size.width} px`);
   }
@@ -69,7 +72,14 @@ async function stageOf(name) {
     owner.must(method, `/api/channels/${name}/stage${path}`, body);
   await must('PATCH', '', { open: true });
   const { id, url } = await must('POST', '/links', {});
-  const knock = (speaker) => must('POST', '/speakers', { link: url.split('#')[1], name: speaker });
+  const knock = async (speaker) => {
+    const body = JSON.stringify({ link: url.split('#')[1], name: speaker });
+    const headers = { 'Content-Type': 'application/json' };
+    const path = `/api/channels/${name}/stage/speakers`;
+    const answer = await site.cluster.nodes[0].fetch(path, { method: 'POST', headers, body });
+    assert.equal(answer.status, 201);
+    return answer.json();
+  };
   return { owner, must, knock, id, url };
 }
 
@@ -104,6 +114,7 @@ test('a host and a speaker need only the keyboard, and keep the focus', async (t
   await stage.says(ana, 'You are backstage');
   await use(ana, 'Turn camera off');
   await getsFocus(stage.button(ana, 'Turn camera on'));
+  await host.locator('.speaker [aria-disabled=false]').waitFor();
   await host.keyboard.press('Enter');
   await getsFocus(stage.button(host, 'Move backstage'));
   await stage.says(ana, 'You are on air');
@@ -143,10 +154,11 @@ test('a full stage fits during a show, in Arabic', async (t) => {
   await sami.getByRole('meter').waitFor();
   await stage.button(sami, texts.stageAskToJoin).click();
   await stage.says(sami, texts['stageYouAre.waiting']);
-  for (const name of [LONG_NAME, 'ليلى الصغيرة', '<b>Ben']) await knock(name);
-  const [own, long, short] = (await must('GET', '')).speakers;
-  for (const { id } of [own, long, short])
-    await must('PATCH', `/speakers/${id}`, { state: 'backstage' });
+  const admit = ({ id }) => must('PATCH', `/speakers/${id}`, { state: 'backstage' });
+  const own = await admit((await must('GET', '')).speakers[0]);
+  const long = await admit(await knock(LONG_NAME));
+  await admit(await knock('ليلى الصغيرة'));
+  await knock('<b>Ben');
   await must('PATCH', `/speakers/${own.id}`, { state: 'on_air', may_broadcast: true });
   await must('PATCH', `/speakers/${long.id}`, { muted: true });
   await must('PATCH', '', { layout: 'focus' });
@@ -173,8 +185,11 @@ test('a link says why it can not be used', async (t) => {
   await page.getByLabel('Your name').fill('Ana');
   await stage.button(page, 'Ask to join').click();
   await page.getByText('Turn on your microphone first.').waitFor();
+  await stage.button(page, 'Camera and microphone').click();
+  await page.getByRole('meter').waitFor();
   await must('DELETE', `/links/${id}`);
   await page.getByText('has expired or was revoked').waitFor();
+  assert.ok(await page.evaluate(devicesAreOff));
 });
 
 /** Runs in the page. */
@@ -203,6 +218,10 @@ test('a speaker whose camera is blocked talks, and keeps place and mute in a rel
 
   const other = await page.context().newPage();
   await other.goto(url);
+  await stage.says(other, 'Welcome back');
+  await other.reload();
+  await stage.says(other, 'Welcome back');
+  await stage.button(other, 'Continue here').click();
   await stage.says(other, 'You are backstage');
   await stage.button(other, 'Microphone only').waitFor();
   await stage.says(page, 'The talk continues in another tab or browser.');
@@ -225,15 +244,21 @@ test('the host’s talk and mute outlast the studio and the screen', async (t) =
   await openPage(host, 'schedule');
   await stage.joinByLink(ana, url, 'Ana');
   await host.getByText('Ana is waiting to join your stage.').waitFor();
-  await host.getByRole('link', { name: 'Stage · To the studio' }).click();
-  await stage.admit(host, 'Ana');
+  await host.getByRole('link', { name: 'In the talk · To the studio' }).click();
+  await stage.button(host, 'Admit').click({ clickCount: 2, delay: 300 });
+  await host.locator('.speaker[data-state=backstage] [aria-disabled=false]').waitFor();
   await ana.getByRole('listitem', { name: 'rita' }).getByText('Muted').waitFor();
   await stage.button(stage.boxOf(host), 'Unmute').click();
   await stage.hears(ana, 'rita');
+
+  const second = await host.context().newPage();
+  await second.goto(host.url());
+  await second.getByText('This page is not in the talk').waitFor();
+  const asks = second.waitForEvent('dialog').then((question) => question.dismiss());
+  await Promise.all([asks, stage.button(second, 'Join the talk').click()]);
+  await second.close();
   await stage.closeStage(host);
-  assert.ok(
-    await host.evaluate(() => window.tracks.every((track) => track.readyState === 'ended')),
-  );
+  assert.ok(await host.evaluate(devicesAreOff));
 });
 
 test('the desk mutes and removes speakers, and a chatter’s card invites', async (t) => {
@@ -257,5 +282,34 @@ test('the desk mutes and removes speakers, and a chatter’s card invites', asyn
   assert.equal(user, 'kofi');
   const stranger = await pageOf(t, site, 'Ana');
   await stranger.goto(url);
+  await stage.button(stranger, 'Microphone only').click();
+  await stranger.getByRole('meter').waitFor();
+  await stranger.getByLabel('Your name').fill('Kofi');
+  await stage.button(stranger, 'Ask to join').click();
   await stranger.getByText('This link is for one account.').waitFor();
+});
+
+/** Runs in the page. It sends the talk to a port of the node's address on which nothing listens. */
+function misdirect(closedPort) {
+  const { parse } = JSON;
+  JSON.parse = (text) => {
+    const message = parse(text);
+    if (message?.type !== 'stage') return message;
+    return {
+      ...message,
+      candidates: message.candidates.map((one) => ({ ...one, port: closedPort })),
+    };
+  };
+}
+
+test('a port that a speaker can not reach is named to the speaker and the host', async (t) => {
+  const [closedPort] = await freePorts(1);
+  const { host } = await hostOf(t, site, 'omar');
+  await stage.openStage(host);
+  const ana = await pageOf(t, site, 'Ana');
+  await ana.addInitScript(misdirect, closedPort);
+  await stage.joinByLink(ana, await stage.createLink(host), 'Ana', 'Microphone only');
+  await stage.admit(host, 'Ana');
+  await ana.getByRole('alert').getByText(`Port ${closedPort} of`).waitFor();
+  await stage.rowOf(host, 'Ana').getByText(`port ${site.cluster.nodes[0].ports.rtmps}`).waitFor();
 });

@@ -108,29 +108,38 @@ export class Scenes {
     await this.#setTone(PEOPLE[this.own].hz);
   }
 
+  /** Until a person is first expected, all that precedes a scene must lack them too. */
   async check(t, url) {
     const all = await windowsOf(url);
+    const expected = new Set([this.own]);
     for (const scene of this.#scenes) {
       const marked = all.filter(({ samples }) => amplitudeOf(samples, scene.hz) > PRESENT);
       const windows = marked.slice(1, -1);
       assert.ok(windows.length >= 3, `${scene.title}: the recording has ${windows.length} windows`);
-      for (const name of Object.keys(PEOPLE)) this.#checkPerson(t, scene, windows, name);
+      const soFar = all.slice(0, all.indexOf(windows.at(-1)) + 1);
+      for (const name of scene.seen) expected.add(name);
+      for (const name of Object.keys(PEOPLE)) {
+        this.#checkPerson(t, scene, expected.has(name) ? windows : soFar, name);
+      }
     }
   }
 
   /** Somebody who is expected must be there most of the time, and anybody else never. */
   #checkPerson(t, { title, heard, seen, large }, windows, name) {
     const { hz, colour } = PEOPLE[name];
-    const sorted = (measure) => windows.map(measure).sort((a, b) => a - b);
-    const middle = Math.floor(windows.length / 2);
-    const levels = sorted(({ samples }) => amplitudeOf(samples, hz));
-    const areas = sorted(({ pixels }) => pixelsOf(pixels, colour));
-    const tone = `tone ${levels[middle].toFixed(4)} (at most ${levels.at(-1).toFixed(4)})`;
-    const found = `${title}: ${name} has ${tone}, ${areas[middle]} pixels (${areas.at(-1)})`;
+    const median = (values) => [...values].sort((a, b) => a - b)[Math.floor(values.length / 2)];
+    const levels = windows.map(({ samples }) => amplitudeOf(samples, hz));
+    const areas = windows.map(({ pixels }) => pixelsOf(pixels, colour));
+    const [level, area] = [median(levels), median(areas)];
+    // A gap in another tone is a click with all frequencies, but in one window only.
+    const loudest = Math.max(...levels.slice(1).map((next, i) => Math.min(next, levels[i])));
+    const largest = Math.max(...areas);
+    const tone = `tone ${level.toFixed(4)} (at most ${loudest.toFixed(4)})`;
+    const found = `${title}: ${name} has ${tone}, ${area} pixels (at most ${largest})`;
     t.diagnostic(found);
-    if (name === large) assert.ok(areas[middle] > (THUMBNAIL.width * THUMBNAIL.height) / 2, found);
-    if (name === this.own) return assert.ok(areas[middle] >= VISIBLE_PIXELS, found);
-    assert.ok(heard.includes(name) ? levels[middle] > PRESENT : levels.at(-1) < AUDIBLE, found);
-    assert.ok(seen.includes(name) ? areas[middle] >= VISIBLE_PIXELS : areas.at(-1) === 0, found);
+    if (name === large) assert.ok(area > (THUMBNAIL.width * THUMBNAIL.height) / 2, found);
+    if (name === this.own) return assert.ok(area >= VISIBLE_PIXELS, found);
+    assert.ok(heard.includes(name) ? level > PRESENT : loudest < AUDIBLE, found);
+    assert.ok(seen.includes(name) ? area >= VISIBLE_PIXELS : largest === 0, found);
   }
 }

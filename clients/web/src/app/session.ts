@@ -9,7 +9,7 @@ import { explain } from '../parts/problem';
 import { t } from '../text';
 import { storeMailLanguage } from './mail_language';
 import { address, go } from './router';
-import { recall, remember } from './store';
+import { forgetAll, recall, remember } from './store';
 import { toast } from './toast';
 import { mayLeave } from './unsaved';
 import { takeWish } from './wish';
@@ -150,6 +150,7 @@ export async function logOut(everywhere = false): Promise<boolean> {
   takeWish('purchase');
   takeWish('paid');
   remember('sso', null);
+  forgetAll('stage.');
   forgetCookieUser();
   loggedOut();
   return true;

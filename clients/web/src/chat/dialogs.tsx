@@ -5,15 +5,21 @@ import { t, withTexts } from '../text';
 import type { InRoom } from './hooks';
 
 const Loading = () => <p class="muted">{t.loading}</p>;
-const Bans = later(async () => (await import('./bans')).Bans, Loading);
+const Bans = later(async () => (await withTexts('bans', import('./bans'))).Bans, Loading);
 const Card = later(async () => (await withTexts('card', import('./card'))).Card, Loading);
-const Help = later(async () => (await import('./slash/help')).Help, Loading);
+const Help = later(async () => (await withTexts('help', import('./slash/help'))).Help, Loading);
 const Many = later(
   async () => (await withTexts('select', import('../desk/select'))).SelectMany,
   Loading,
 );
-const Preferences = later(async () => (await import('./dialogs/preferences')).Preferences, Loading);
-const RaidQuestion = later(async () => (await import('./raid/question')).RaidQuestion, Loading);
+const Preferences = later(
+  async () => (await withTexts('preferences', import('./dialogs/preferences'))).Preferences,
+  Loading,
+);
+const RaidQuestion = later(
+  async () => (await withTexts('question', import('./raid/question'))).RaidQuestion,
+  Loading,
+);
 const Tools = later(
   async () => (await withTexts('tools', import('./dialogs/tools'))).Tools,
   Loading,

@@ -4,14 +4,14 @@ import { useLayoutEffect, useState } from 'preact/hooks';
 import { useTitle } from '../app/hooks';
 import { address, type Place } from '../app/router';
 import { Talk } from '../stage/talk/talk';
-import { showsVideo, Video } from '../stage/video';
+import { Video } from '../stage/video';
 import { t } from '../text';
 import '../overlay/overlay.css';
 
 function SeatVideo({ talk, seat }: { talk: Talk; seat: number }) {
   const person = talk.state.value?.people.find((each) => each.seat === seat);
   const peer = person && talk.peers.value.get(person.id);
-  if (person?.state !== 'on_air' || !peer || !showsVideo(person, peer)) return null;
+  if (person?.state !== 'on_air' || !peer?.hasVideo.value) return null;
   return <Video stream={peer.stream.value} />;
 }
 

@@ -42,13 +42,14 @@ export function TalkNotes({ talk }: { talk: Talk }) {
   );
 }
 
-/** The settings with which voices can travel around again. */
+/** The settings with which voices can travel around again, or backstage can reach viewers. */
 export function EchoNotes({ open }: { open: Capture }) {
-  const sharesAudio = Boolean(open.streams.value.screen?.getAudioTracks().length);
+  const surface = open.streams.value.screen?.getVideoTracks()[0].getSettings().displaySurface;
+  const sharesMoreThanTab = open.streams.value.screen && surface !== 'browser';
   return (
     <>
       {open.isMusic.value && <Warning role="status">{t.stageMusicEcho}</Warning>}
-      {sharesAudio && <Warning role="status">{t.stageScreenAudio}</Warning>}
+      {sharesMoreThanTab && <Warning role="status">{t.stageScreenShows}</Warning>}
     </>
   );
 }

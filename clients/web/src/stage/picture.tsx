@@ -3,7 +3,7 @@ import { Pebble } from '../parts/pebble';
 import { t } from '../text';
 import type { Person } from './talk/messages';
 import type { Peer } from './talk/peer';
-import { showsVideo, Video } from './video';
+import { Video } from './video';
 import './speakers.css';
 
 /** On the scale of `Peer.level`. */
@@ -24,7 +24,7 @@ export function PersonPicture({ person, peer }: { person: Person; peer: Peer | u
   const trouble = troubleOf(person, peer);
   return (
     <div class="person-picture" data-link={peer?.link.value}>
-      {peer && showsVideo(person, peer) ? (
+      {peer?.hasVideo.value ? (
         <Video stream={peer.stream.value} />
       ) : (
         <Pebble user={person.name} picture={false} />

@@ -9,7 +9,7 @@ export function OnAirBadge() {
   return (
     <aside class="on-air" aria-label={t.studioTitle}>
       <a class="btn main" href={`/-/go-live/${channel}`}>
-        {isOff ? t.stageTitle : t.studioPhases[phase.value]} · {t.studioBack}
+        {isOff ? t.stageInTalk : t.studioPhases[phase.value]} · {t.studioBack}
       </a>
     </aside>
   );

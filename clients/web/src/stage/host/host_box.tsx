@@ -25,18 +25,20 @@ const ObsSources = later(
 export function HostBox({ channel }: { channel: string }) {
   const { stage, again } = useStage(channel);
   const [dialog, showDialog] = useState<'invite' | 'obs'>();
-  const isOpen = talkChannel.value === channel || Boolean(stage?.open);
+  const isTalking = talkChannel.value === channel;
+  const isOpen = isTalking || Boolean(stage?.open);
   useLayoutEffect(() => {
     shownStage.value = channel;
     return () => (shownStage.value = undefined);
   }, [channel]);
-  useLayoutEffect(again, [talkChannel.value]);
+  // When the talk ends, the stage may have been closed elsewhere.
+  useLayoutEffect(() => (isTalking ? again : undefined), [isTalking]);
   const toggle = async () => {
     if (isOpen && !confirm(t.stageCloseSure)) return;
     const loaded = await loadOpenStage().catch(() => undefined);
     if (!loaded) return toast(t.problems.no_answer!);
     if (!(await changeStage(channel, { open: !isOpen }))) return;
-    if (!isOpen) loaded.joinTalk(channel);
+    if (!isOpen) await loaded.joinTalk(channel);
     else if (talkChannel.peek() === channel) loaded.leaveTalk();
     again();
   };

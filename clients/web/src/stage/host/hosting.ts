@@ -3,6 +3,7 @@
 // While the browser studio is open, the talk uses its devices, and the studio mixes the speakers.
 // Otherwise the talk opens only a microphone, because OBS may hold the camera.
 import { effect, signal, untracked } from '@preact/signals';
+import { keepOpen } from '../../app/keep_open';
 import { toast } from '../../app/toast';
 import { current } from '../../player/current';
 import { Capture } from '../../studio/capture/capture';
@@ -13,6 +14,8 @@ import { t } from '../../text';
 import { sendDevices } from '../devices';
 import { joinCapture } from '../talk/mix';
 import { Talk } from '../talk/talk';
+
+const TALK_LOCK = 'weir-talk';
 
 export const talk = signal<Talk | undefined>(undefined);
 /** The talk's own microphone, while the studio is closed. */
@@ -107,12 +110,26 @@ function leaveAtError(running: Talk): () => void {
   });
 }
 
-export function joinTalk(channel: string): void {
+/** Keeps the tab open, and lets this browser's other tabs see that it is in a talk. */
+function holdPage(): () => void {
+  const over = new AbortController();
+  const ended = new Promise((resolve) => over.signal.addEventListener('abort', resolve));
+  keepOpen(over.signal);
+  void navigator.locks.request(TALK_LOCK, { mode: 'shared' }, () => ended);
+  return () => over.abort();
+}
+
+/** A page that broadcasts loses its speakers with the talk, so taking that over needs a question. */
+export async function joinTalk(channel: string): Promise<void> {
+  if (!window.isSecureContext) return;
+  const { held = [] } = await navigator.locks.query();
+  if (held.some(({ name }) => name === TALK_LOCK) && !confirm(t.stageTakeOverSure)) return;
   leaveTalk();
   const running = new Talk(channel, { as: 'host' });
   talk.value = running;
   talkChannel.value = channel;
   stops = [
+    holdPage(),
     followDevices(running),
     announceWaiting(running),
     silencePlayer(),

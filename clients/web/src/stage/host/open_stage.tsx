@@ -1,4 +1,5 @@
 // An open stage as its host sees it: the people, the layout, and the host's own microphone.
+import { useState } from 'preact/hooks';
 import type { Speaker, Stage } from '../../net/api';
 import { Switch } from '../../parts/field';
 import { Icon } from '../../parts/icon';
@@ -17,6 +18,9 @@ import { adjustMicrophone, joinTalk, microphone, microphoneProblem, talk } from 
 
 export { joinTalk, leaveTalk } from './hosting';
 
+/** The second half of a double click must not take the next step, and put a stranger on air. */
+const STEP_PAUSE_MS = 800;
+
 interface Props {
   channel: string;
   changed: () => void;
@@ -29,23 +33,45 @@ function stepOf({ state }: Speaker) {
   return { to: 'backstage', label: t.stageTakeOffAir } as const;
 }
 
+function StepButton({ channel, speaker, changed }: Props & { speaker: Speaker }) {
+  const [isBusy, setBusy] = useState(false);
+  const { to, label } = stepOf(speaker);
+  const press = async () => {
+    if (isBusy) return;
+    setBusy(true);
+    await changeSpeaker(channel, speaker.id, { state: to });
+    changed();
+    setTimeout(() => setBusy(false), STEP_PAUSE_MS);
+  };
+  return (
+    <button
+      type="button"
+      class={speaker.state === 'on_air' ? 'btn grow' : 'btn main grow'}
+      aria-disabled={isBusy}
+      onKeyDown={(event) => event.repeat && event.key === 'Enter' && event.preventDefault()}
+      onClick={() => void press()}
+    >
+      {label}
+    </button>
+  );
+}
+
+/** The host's own browser may reach the port, as from the server's network, and a speaker's not. */
+function SpeakerPortNote({ running, id }: { running: Talk; id: number }) {
+  const port = running.state.value?.candidates[0]?.port;
+  if (!port || !running.peers.value.get(id)?.isCutOff.value) return null;
+  return <Warning role="alert">{t.stageSpeakerPort(String(port))}</Warning>;
+}
+
 function HostRow({ running, ...props }: Props & { speaker: Speaker; running?: Talk }) {
   const { channel, speaker, changed } = props;
   const { id, state, user } = speaker;
-  const step = stepOf(speaker);
   const person = running?.state.value && personOf(running.state.value, id);
-  const button = (
-    <button
-      type="button"
-      class={state === 'on_air' ? 'btn grow' : 'btn main grow'}
-      onClick={() => void changeSpeaker(channel, id, { state: step.to }).then(changed)}
-    >
-      {step.label}
-    </button>
-  );
+  const button = <StepButton {...props} />;
   const picture = person && <PersonPicture person={person} peer={running.peers.value.get(id)} />;
   return (
     <SpeakerRow {...props} picture={picture} buttons={button}>
+      {running && <SpeakerPortNote running={running} id={id} />}
       {user !== null && state !== 'waiting' && (
         <Switch
           isOn={speaker.may_broadcast}
@@ -113,6 +139,19 @@ function OwnMicrophone({ open }: { open: Capture }) {
   );
 }
 
+function Outside({ channel }: { channel: string }) {
+  if (!window.isSecureContext) return <Warning>{t.studioProblems.insecure}</Warning>;
+  return (
+    <>
+      <Warning role="status">{t.stageNotInTalk}</Warning>
+      <button type="button" class="btn main" onClick={() => void joinTalk(channel)}>
+        <Icon name="mic" />
+        {t.stageJoinTalk}
+      </button>
+    </>
+  );
+}
+
 /** The talk's state is newer than the one that was requested. */
 function arrangementOf(running: Talk | undefined, stage: Stage | undefined) {
   const state = running?.state.value;
@@ -130,14 +169,7 @@ export function OpenStage({ stage, ...props }: Props & { stage: Stage | undefine
   const devices = running && (own ?? capture.value);
   return (
     <>
-      {running ? (
-        <TalkNotes talk={running} />
-      ) : (
-        <button type="button" class="btn main" onClick={() => joinTalk(channel)}>
-          <Icon name="mic" />
-          {t.stageJoinTalk}
-        </button>
-      )}
+      {running ? <TalkNotes talk={running} /> : <Outside channel={channel} />}
       {devices && <EchoNotes open={devices} />}
       {speakers.length === 0 && <p class="muted">{t.stageNobody}</p>}
       <ul class="list">
@@ -145,6 +177,9 @@ export function OpenStage({ stage, ...props }: Props & { stage: Stage | undefine
           <HostRow key={speaker.id} {...props} speaker={speaker} running={running} />
         ))}
       </ul>
+      {speakers.some(({ state }) => state === 'backstage') && (
+        <p class="muted small">{t.stageHostIsHeard}</p>
+      )}
       {arrangement && <Layout {...props} {...arrangement} />}
       {own && <OwnMicrophone open={own} />}
     </>

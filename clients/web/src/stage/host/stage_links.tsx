@@ -49,7 +49,7 @@ export function StageLinks({ channel }: { channel: string }) {
         isDisposable
         prepare={requestOf}
         done={(_, form) => {
-          form.reset();
+          form.querySelector('input')!.value = '';
           again();
         }}
       >

@@ -1,4 +1,5 @@
 // With the host's consent, a speaker broadcasts the stage on a channel of their own.
+import { effect } from '@preact/signals';
 import { useRef, useState } from 'preact/hooks';
 import { me } from '../../app/session';
 import { LiveAudienceNote } from '../../audience/note';
@@ -6,11 +7,22 @@ import { ask } from '../../net/api';
 import { start, stop } from '../../studio/broadcast';
 import { Choice } from '../../studio/device_controls';
 import { phase } from '../../studio/state';
-import { capture, closeDevices, warn } from '../../studio/studio';
+import { capture, warn } from '../../studio/studio';
 import { checkBrowser } from '../../studio/support';
 import { t } from '../../text';
 import { stagePath, succeeds } from '../requests';
 import type { Visit } from './visit';
+
+/** Waits until the room tells everybody of the broadcast. False: the consent has ended before. */
+function beginsToMix(visit: Visit): Promise<boolean> {
+  let unsubscribe: () => void;
+  return new Promise<boolean>((resolve) => {
+    unsubscribe = effect(() => {
+      const mixes = visit.mixes.value;
+      if (mixes || !visit.talk.value?.self.value?.may_broadcast) resolve(mixes);
+    });
+  }).finally(() => unsubscribe());
+}
 
 /** It returns when the broadcast has ended. */
 async function broadcast(visit: Visit, id: number, channel: string): Promise<void> {
@@ -19,14 +31,18 @@ async function broadcast(visit: Visit, id: number, channel: string): Promise<voi
   if (unfit) return warn(unfit);
   if (!(await succeeds(ask('PUT', path, { channel })))) return;
   visit.ownChannel.value = channel;
-  if (visit.mixes.peek()) {
-    const unsubscribe = visit.mixes.subscribe((mixes) => mixes || stop());
+  if (await beginsToMix(visit)) {
+    const unsubscribe = visit.mixes.subscribe((mixes) => {
+      if (mixes) return;
+      visit.ownChannel.value = undefined;
+      stop();
+    });
     await start(channel);
     unsubscribe();
   }
   visit.ownChannel.value = undefined;
   if (visit.talk.peek()) await ask('DELETE', path);
-  else closeDevices();
+  else visit.closeDevices();
 }
 
 export function CoStream({ visit, id }: { visit: Visit; id: number }) {
@@ -36,7 +52,10 @@ export function CoStream({ visit, id }: { visit: Visit; id: number }) {
   const isOff = phase.value === 'off';
   if (channel === undefined || !capture.value) return null;
   const press = async () => {
-    if (!isOff && confirm(t.studioEndSure)) stop();
+    if (!isOff) {
+      if (confirm(t.studioEndSure)) stop();
+      return;
+    }
     if (isRunning.current) return;
     isRunning.current = true;
     await broadcast(visit, id, channel).finally(() => (isRunning.current = false));

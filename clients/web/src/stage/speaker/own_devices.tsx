@@ -6,7 +6,8 @@ import { Device, Meter, MusicSwitch, MuteButton } from '../../studio/device_cont
 import { capture, isAsking, problem, textOf } from '../../studio/studio';
 import { t } from '../../text';
 import { EchoNotes, Warning } from '../notes';
-import type { Source, Visit } from './visit';
+import type { Source } from './place';
+import type { Visit } from './visit';
 
 interface SourceProps {
   visit: Visit;
@@ -49,7 +50,13 @@ function Controls({ visit, open }: { visit: Visit; open: Capture }) {
   return (
     <>
       <div class="row wrap fill">
-        <MuteButton open={open} />
+        {open.streams.value.microphone || isAsking.value ? (
+          <MuteButton open={open} />
+        ) : (
+          <SourceButton visit={visit} source="camera" class="btn main">
+            {t.stageBothDevices}
+          </SourceButton>
+        )}
         <SourceButton visit={visit} source={hasCamera ? 'microphone' : 'camera'}>
           {hasCamera ? t.stageCameraOff : t.stageCameraOn}
         </SourceButton>
@@ -73,10 +80,9 @@ function Controls({ visit, open }: { visit: Visit; open: Capture }) {
 
 export function OwnDevices({ visit }: { visit: Visit }) {
   const open = capture.value;
-  // A microphone that is being replaced keeps its controls, and so the focus.
+  // A device that is being replaced keeps its controls, and so the focus.
   const hasControls = useRef(false);
-  hasControls.current =
-    Boolean(open?.streams.value.microphone) || (hasControls.current && isAsking.value);
+  hasControls.current = open?.source.value !== undefined || (hasControls.current && isAsking.value);
   if (!window.isSecureContext) return <Warning>{t.studioProblems.insecure}</Warning>;
   return (
     <>

@@ -1,6 +1,6 @@
 // The page of a speaker, from the invitation to the end of the talk.
 import type { ComponentChildren } from 'preact';
-import { useLayoutEffect, useMemo } from 'preact/hooks';
+import { useLayoutEffect, useMemo, useState } from 'preact/hooks';
 import { useLoaded } from '../../app/hooks';
 import { me } from '../../app/session';
 import { Logo } from '../../brand/parts';
@@ -15,6 +15,7 @@ import { t, withTexts } from '../../text';
 import { useFocusKept } from '../focus';
 import { TalkNotes, Warning } from '../notes';
 import { stagePath } from '../requests';
+import type { Person } from '../talk/messages';
 import type { Talk } from '../talk/talk';
 import { OwnDevices } from './own_devices';
 import { Tiles } from './tiles';
@@ -44,7 +45,23 @@ function PublicityNote({ recorded, channels }: Pick<StageInvitation, 'recorded' 
   );
 }
 
+/** A log-in's way back is in its query, where the link's secret must not be. So this tab stays. */
+function LogInFirst() {
+  return (
+    <>
+      <Warning role="alert">{t.stageLinkNeedsLogIn}</Warning>
+      <a class="btn main" href="/-/login" target="_blank" rel="noopener">
+        {t.logIn}
+      </a>
+    </>
+  );
+}
+
+const needsLogIn = (why: Why | undefined) => me.value === null && why?.code === 'wrong_user';
+
 function JoinForm({ visit, link }: Props) {
+  const [refusal, noteRefusal] = useState<Why>();
+  if (needsLogIn(refusal)) return <LogInFirst />;
   const review = () =>
     capture.peek()?.streams.peek().microphone
       ? ({ ok: true, value: {} } as const)
@@ -56,7 +73,8 @@ function JoinForm({ visit, link }: Props) {
       button={t.stageAskToJoin}
       isDisposable
       review={review}
-      done={(speaker) => visit.join(speaker)}
+      failed={noteRefusal}
+      done={({ key }) => visit.join(key)}
     >
       <Field
         label={t.stageYourName}
@@ -74,24 +92,24 @@ function JoinForm({ visit, link }: Props) {
 
 function Refused({ why }: { why: Why }) {
   const isBadLink = why.code === 'invalid_link' || why.status === 400 || why.status === 404;
-  const needsLogIn = me.value === null && why.code === 'wrong_user';
-  if (!needsLogIn)
-    return <Warning role="alert">{isBadLink ? t.stageBadLink : explain(why)}</Warning>;
-  // A log-in's way back is in its query, where the link's secret must not be.
+  if (needsLogIn(why)) return <LogInFirst />;
+  return <Warning role="alert">{isBadLink ? t.stageBadLink : explain(why)}</Warning>;
+}
+
+function ReturnButton({ visit, speakerKey }: { visit: Visit; speakerKey: string }) {
   return (
-    <>
-      <Warning role="alert">{t.stageLinkNeedsLogIn}</Warning>
-      <a class="btn main" href="/-/login" target="_blank" rel="noopener">
-        {t.logIn}
-      </a>
-    </>
+    <button type="button" class="btn main" onClick={() => visit.join(speakerKey)}>
+      {t.stageContinueHere}
+    </button>
   );
 }
 
 function Ended({ visit, ending }: { visit: Visit; ending: Ending }) {
+  const key = visit.key.value;
+  if (ending === 'replaced' && key) return <ReturnButton visit={visit} speakerKey={key} />;
   return (
-    <button type="button" class="btn" onClick={() => visit.restart()}>
-      {ending === 'replaced' ? t.stageContinueHere : t.stageToInvitation}
+    <button type="button" class="btn" onClick={() => (visit.ending.value = undefined)}>
+      {t.stageToInvitation}
     </button>
   );
 }
@@ -118,10 +136,16 @@ interface View {
   actions?: ComponentChildren;
 }
 
+function meaningOf({ state, muted }: Person, mixes: boolean): string {
+  const meaning = muted ? undefined : t.stageMeanings[state];
+  return [meaning, mixes && t.stageOwnViewers].filter(Boolean).join(' ');
+}
+
 function viewOf({ visit, link }: Props, answer: Result<StageInvitation> | undefined): View {
   const ending = visit.ending.value;
   const talk = visit.talk.value;
-  const state = talk?.self.value?.state;
+  const self = talk?.self.value;
+  const key = visit.key.value;
   if (ending) {
     const title = t.stageEnds[ending] ?? t.stageEnds.forbidden!;
     return { title, actions: <Ended visit={visit} ending={ending} /> };
@@ -129,18 +153,23 @@ function viewOf({ visit, link }: Props, answer: Result<StageInvitation> | undefi
   const invitation = answer?.ok ? answer.value : undefined;
   if (talk) {
     return {
-      title: state ? t.stageYouAre[state]! : t.studioPhases.connecting!,
-      text: state && t.stageMeanings[state],
+      title: self ? t.stageYouAre[self.state]! : t.studioPhases.connecting!,
+      text: self && meaningOf(self, visit.mixes.value),
       publicity: talk.state.value ?? invitation,
       actions: <InTalk visit={visit} talk={talk} />,
     };
   }
-  if (answer?.ok === false) return { title: t.invitation, actions: <Refused why={answer} /> };
-  if (!invitation) return { title: t.loading };
+  if (!answer) return { title: t.loading };
+  // A place outlasts the link with which the speaker came.
+  if (key && invitation?.open !== false) {
+    const actions = <ReturnButton visit={visit} speakerKey={key} />;
+    return { title: t.stageWelcomeBack, publicity: invitation, actions };
+  }
+  if (!answer.ok) return { title: t.invitation, actions: <Refused why={answer} /> };
   return {
-    title: t.stageInvites(invitation.display_name),
+    title: t.stageInvites(answer.value.display_name),
     publicity: invitation,
-    actions: invitation.open ? (
+    actions: answer.value.open ? (
       <JoinForm visit={visit} link={link} />
     ) : (
       <Warning role="status">{t.stageNotOpenYet}</Warning>
@@ -172,8 +201,17 @@ export function SpeakerPage({ channel, link }: { channel: string; link: string }
     useInvitation({ visit, link }),
   );
   const self = visit.talk.value?.self.value;
+  const showsDevices = publicity !== undefined;
+  useLayoutEffect(() => {
+    if (!showsDevices) visit.closeDevices();
+  }, [showsDevices]);
   return (
-    <main ref={useFocusKept()} class="page mid speaker-page" id="main" tabIndex={-1}>
+    <main
+      ref={useFocusKept()}
+      class={self?.seat ? 'page speaker-page' : 'page mid speaker-page'}
+      id="main"
+      tabIndex={-1}
+    >
       {!visit.talk.value && <Logo />}
       <div class="stack tight" aria-live="polite" data-state={self?.state}>
         <h1 tabIndex={-1} data-focus-home>

@@ -1,50 +1,49 @@
-// A speaker's visit to a stage. The browser keeps the speaker's key, and with it their place.
+// A speaker's visit to a stage.
 //
 //   outside -> in the talk (waiting, backstage, on air) -> ended -> outside
+//
+// Only a reload enters the talk and opens devices without a click. The speaker may still be on air,
+// and a second tab would replace the first.
 import { computed, effect, signal, untracked } from '@preact/signals';
-import { recall, remember } from '../../app/store';
-import { ask, type SpeakerKey } from '../../net/api';
+import { keepOpen } from '../../app/keep_open';
+import { ask } from '../../net/api';
 import { Capture } from '../../studio/capture/capture';
-import { capture, choose, enter } from '../../studio/studio';
+import { capture, choose, closeDevices, enter } from '../../studio/studio';
+import { phase } from '../../studio/state';
 import { sendDevices } from '../devices';
 import { stagePath, succeeds } from '../requests';
-import type { FinalError } from '../talk/messages';
+import type { FinalError, Person } from '../talk/messages';
 import { joinCapture } from '../talk/mix';
 import { Talk } from '../talk/talk';
+import { devicesBeforeReload, keepDevices, keepKey, keptKey } from './place';
+import type { Devices, Source } from './place';
 
 export type Ending = FinalError['error'] | 'left';
-export type Source = 'camera' | 'microphone';
-
-interface Place extends SpeakerKey {
-  source?: Source;
-  isMuted?: boolean;
-}
-
-function isReload(): boolean {
-  const [entry] = performance.getEntriesByType('navigation') as PerformanceNavigationTiming[];
-  return entry?.type === 'reload';
-}
 
 export class Visit {
   readonly talk = signal<Talk | undefined>(undefined);
   readonly ending = signal<Ending | undefined>(undefined);
+  /** With it, the speaker has a place, or has had one. */
+  readonly key = signal<string | undefined>(undefined);
   /** The speaker's own channel, while this page broadcasts the stage there. */
   readonly ownChannel = signal<string | undefined>(undefined);
-  /** The host can withdraw the consent at any time. */
-  readonly mixes = computed(
-    () => this.ownChannel.value !== undefined && !!this.talk.value?.self.value?.may_broadcast,
-  );
-  private place?: Place;
+  /** It needs the record that tells the others of it, which the host can end at any time. */
+  readonly mixes = computed(() => {
+    const announced = this.talk.value?.self.value?.broadcasts_to;
+    return Boolean(announced) && announced === this.ownChannel.value;
+  });
   private stops: (() => void)[] = [];
   private leaveStudio?: () => void;
 
-  constructor(readonly channel: string) {}
+  constructor(readonly channel: string) {
+    this.key.value = keptKey(channel);
+  }
 
-  /** Only a reload turns devices on without a click: the speaker may still be on air. */
   start(): void {
+    const key = this.key.peek();
+    const devices = devicesBeforeReload(this.channel);
     this.leaveStudio = enter(this.channel);
-    this.place = this.recallPlace();
-    if (this.place) this.connect(this.place, { isKept: true, opensDevices: isReload() });
+    if (key && devices) this.connect(key, devices);
   }
 
   /** The speaker keeps the place. */
@@ -57,63 +56,64 @@ export class Visit {
     return choose(Capture, this.channel, source);
   }
 
-  join(speaker: SpeakerKey): void {
-    this.place = { ...speaker };
-    this.connect(this.place, { isKept: false, opensDevices: false });
+  /** A broadcast that is still saving its end closes them itself. */
+  closeDevices(): void {
+    if (phase.peek() === 'off') closeDevices();
   }
 
-  /** After an ending, it returns to the kept place, or else to the invitation. */
-  restart(): void {
+  join(key: string): void {
+    this.setKey(key);
     this.ending.value = undefined;
-    if (this.place) this.connect(this.place, { isKept: true, opensDevices: false });
+    this.connect(key);
   }
 
   /** The talk ends first, so the speaker is off the air even if no node answers. */
   async leave(): Promise<void> {
-    const { key } = this.place!;
+    const key = this.key.peek()!;
     this.end('left');
-    await succeeds(ask('POST', `${stagePath(this.channel)}/leave`, { key }));
-  }
-
-  private recallPlace(): Place | undefined {
-    try {
-      const place = JSON.parse(recall(`stage.${this.channel}`) ?? 'null') as Place | null;
-      return typeof place?.key === 'string' ? place : undefined;
-    } catch {
-      return undefined;
+    if (await succeeds(ask('POST', `${stagePath(this.channel)}/leave`, { key }))) {
+      this.setKey(undefined);
     }
   }
 
-  private forgetPlace(): void {
-    this.place = undefined;
-    remember(`stage.${this.channel}`, null);
+  private setKey(key: string | undefined): void {
+    this.key.value = key;
+    keepKey(this.channel, key);
   }
 
-  private connect(place: Place, how: { isKept: boolean; opensDevices: boolean }): void {
-    const talk = new Talk(this.channel, { as: 'speaker', key: place.key });
-    const { source, isMuted = false } = place;
+  private connect(key: string, beforeReload?: Devices): void {
+    const talk = new Talk(this.channel, { as: 'speaker', key });
+    const over = new AbortController();
     let hasEntered = false;
-    const onState = () => {
-      if (hasEntered) return;
+    const onSelf = (self: Person | undefined) => {
+      if (!self || hasEntered) return;
       hasEntered = true;
-      if (!how.opensDevices || !source) return;
-      void this.openDevices(source);
-      capture.peek()?.mute(isMuted);
+      this.onEntered(self, beforeReload);
     };
     const onError = ({ error }: FinalError) => {
       if (talk !== this.talk.peek()) return;
-      // The key of an earlier show is no news, and must not hide today's invitation.
-      const isStale = how.isKept && !hasEntered && !how.opensDevices;
-      this.end(error);
-      if (isStale) this.ending.value = undefined;
+      if (error !== 'replaced') this.setKey(undefined);
+      // That the key of an earlier show has ended is no news, and must not hide today's invitation.
+      if (hasEntered || beforeReload) this.end(error);
+      else this.disconnect();
     };
+    keepOpen(over.signal);
     this.talk.value = talk;
     this.stops = [
-      talk.state.subscribe((state) => state && onState()),
+      () => over.abort(),
+      talk.self.subscribe(onSelf),
       talk.error.subscribe((error) => error && queueMicrotask(() => onError(error))),
       this.followDevices(talk),
-      this.keepPlace(place),
+      this.noteDevices(),
     ];
+  }
+
+  private onEntered({ id, broadcasts_to: announced }: Person, beforeReload?: Devices): void {
+    // That broadcast has ended with the earlier page.
+    if (announced) void ask('DELETE', `${stagePath(this.channel)}/speakers/${id}/broadcast`);
+    if (!beforeReload?.source) return;
+    void this.openDevices(beforeReload.source);
+    capture.peek()?.mute(beforeReload.isMuted);
   }
 
   private followDevices(talk: Talk): () => void {
@@ -124,19 +124,17 @@ export class Visit {
     });
   }
 
-  private keepPlace(place: Place): () => void {
+  private noteDevices(): () => void {
     return effect(() => {
       const open = capture.value;
-      if (open?.streams.value.microphone) {
-        place.source = open.streams.value.camera ? 'camera' : 'microphone';
-        place.isMuted = open.isMuted.value;
-      }
-      remember(`stage.${this.channel}`, JSON.stringify(place));
+      const source = open?.source.value as Source | undefined;
+      keepDevices(this.channel, { source, isMuted: Boolean(open?.isMuted.value) });
     });
   }
 
   private disconnect(): void {
     for (const stop of this.stops.splice(0)) stop();
+    keepDevices(this.channel, undefined);
     this.talk.peek()?.leave();
     this.talk.value = undefined;
   }
@@ -144,9 +142,6 @@ export class Visit {
   private end(ending: Ending): void {
     this.ending.value = ending;
     this.disconnect();
-    if (ending !== 'replaced') this.forgetPlace();
-    // A broadcast that is still saving its end closes the devices itself.
-    this.leaveStudio?.();
-    this.leaveStudio = enter(this.channel);
+    this.closeDevices();
   }
 }
