@@ -56,7 +56,10 @@ export class Seat {
   }
 }
 
-export type Node = Awaited<ReturnType<Cluster['makeNode']>>;
+export type Node = Awaited<ReturnType<Cluster['makeNode']>> & {
+  name: string;
+  process: { pid: number };
+};
 
 export interface Rig {
   cluster: Cluster & { nodes: Node[] };

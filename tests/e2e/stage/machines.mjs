@@ -43,6 +43,8 @@ export function startOnRouter(config, nodes, options = {}) {
 /** A machine from which the site's public names work. */
 export function addVisitor(network, cluster, name) {
   const machine = network.addMachine(name);
+  // Its IPv6 address would appear a second later, and Chromium would then end its connections.
+  runOn(machine, 'ip -6 address flush dev eth0');
   forwardPort(machine, ROUTER, cluster.proxyPort);
   return machine;
 }
