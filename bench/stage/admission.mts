@@ -1,4 +1,5 @@
 // From the host's request to admit a speaker until each of the two hears the other.
+import assert from 'node:assert/strict';
 import { sleep } from '../../tests/e2e/lib/cluster.mjs';
 import { chooseCases, Figures, type Settings } from './figures.mjs';
 import { knockWithFirefox } from './firefox.mjs';
@@ -14,7 +15,7 @@ const BROWSERS: Record<string, Knock> = {
   firefox: (rig, show) => knockWithFirefox(rig, rig.seats[1], show),
 };
 const SETTLE_MS = 1000;
-const LISTEN_MS = 5000;
+const LISTEN_MS = 4000;
 
 export function measureAdmission(settings: Settings): Promise<void> {
   const { rounds = 5 } = settings;
@@ -31,8 +32,11 @@ export function measureAdmission(settings: Settings): Promise<void> {
         await show.setState(id, 'backstage');
         await sleep(LISTEN_MS);
         tape.stop();
-        const firstMs = (listener: number, hz: number) =>
-          (tape.spans(earOf(listener), hz)[0]?.fromMs ?? Infinity) - admittedMs;
+        const firstMs = (listener: number, hz: number) => {
+          const heardMs = tape.spans(earOf(listener), hz)[0]?.fromMs ?? Infinity;
+          assert.ok(heardMs > admittedMs, 'the talk has begun before the admission');
+          return heardMs - admittedMs;
+        };
         figures.add(`admission_${name}_is_heard`, firstMs(host.number, speaker.hz), 'ms');
         figures.add(`admission_${name}_hears`, firstMs(speaker.number, host.hz), 'ms');
         await show.close();

@@ -1,6 +1,6 @@
 // The CPU time of a node and its child processes for a full stage, without a broadcast.
 import { readdirSync, readFileSync } from 'node:fs';
-import { cpuMs, sum, words } from '../../bench/lib/run.mjs';
+import { cpuMs, print, sum, words } from '../../bench/lib/run.mjs';
 import { sleep } from '../../tests/e2e/lib/cluster.mjs';
 import { Figures, type Settings } from './figures.mjs';
 import type { Traffic } from './links.mjs';
@@ -9,12 +9,14 @@ import { Show } from './show.mjs';
 
 /** The encoders reach their bitrates meanwhile. */
 const SETTLE_MS = 15_000;
-const IDLE_S = 10;
+const IDLE_S = 8;
 
 interface Usage extends Traffic {
   nodeMs: number;
   childrenMs: number;
 }
+
+type Rates = (what: keyof Usage) => number;
 
 function childrenOf(pid: number): number[] {
   const children = readdirSync(`/proc/${pid}/task`)
@@ -35,30 +37,37 @@ function readUsage({ cluster, seats }: Rig): Usage {
   };
 }
 
-async function usagePerSecond(rig: Rig, seconds: number): Promise<(what: keyof Usage) => number> {
+async function usagePerSecond(rig: Rig, seconds: number): Promise<Rates> {
   const [before, startMs] = [readUsage(rig), performance.now()];
   await sleep(1000 * seconds);
   const [after, passedMs] = [readUsage(rig), performance.now() - startMs];
   return (what) => (1000 * (after[what] - before[what])) / passedMs;
 }
 
-export function measureCpu({ seconds = 20, rounds = 3 }: Settings): Promise<void> {
+async function printRounds(rig: Rig, name: string, idle: Rates, settings: Settings) {
+  const { seconds = 20, rounds = 3 } = settings;
+  const figures = new Figures();
+  await sleep(SETTLE_MS);
+  for (let round = 0; round < rounds; round++) {
+    const busy = await usagePerSecond(rig, seconds);
+    const percent = (what: keyof Usage) => (busy(what) - idle(what)) / 10;
+    figures.add(`cpu_${name}`, percent('nodeMs') + percent('childrenMs'), '%', 2);
+    figures.add(`cpu_${name}_node`, percent('nodeMs'), '%', 2);
+    figures.add(`cpu_${name}_whip`, percent('childrenMs'), '%', 2);
+    figures.add(`cpu_${name}_forwarded`, (8 * busy('bytes')) / 1e6, 'Mbit/s', 2);
+    figures.add(`cpu_${name}_packets`, busy('packets'), '1/s');
+  }
+  figures.print();
+}
+
+export function measureCpu(settings: Settings): Promise<void> {
   return withRig({ people: 4 }, async (rig) => {
-    const figures = new Figures();
     await sleep(1000 * IDLE_S); // a new node has work of its own
     const idle = await usagePerSecond(rig, IDLE_S);
-    figures.add('cpu_idle', idle('nodeMs') + idle('childrenMs'), 'ms/s', 1);
-    await Show.openFull(rig, { voice: 'constant', hasNoise: true });
-    await sleep(SETTLE_MS);
-    for (let round = 0; round < rounds; round++) {
-      const busy = await usagePerSecond(rig, seconds);
-      const added = (what: keyof Usage) => busy(what) - idle(what);
-      figures.add('cpu_stage', added('nodeMs') + added('childrenMs'), 'ms/s', 1);
-      figures.add('cpu_stage_node', added('nodeMs'), 'ms/s', 1);
-      figures.add('cpu_stage_whip', added('childrenMs'), 'ms/s', 1);
-      figures.add('cpu_forwarded', (8 * busy('bytes')) / 1e6, 'Mbit/s', 2);
-      figures.add('cpu_packets', busy('packets'), '1/s');
-    }
-    figures.print();
+    print('cpu_idle', (idle('nodeMs') + idle('childrenMs')) / 10, '%', 2);
+    const show = await Show.openFull(rig, { voice: 'constant', hasNoise: true });
+    await printRounds(rig, 'stage', idle, settings);
+    await show.openSources();
+    await printRounds(rig, 'with_obs', idle, settings);
   });
 }

@@ -1,6 +1,6 @@
 // From mouth to ear, through the stage and directly. The calls take turns in the same browsers.
 import assert from 'node:assert/strict';
-import { print, range } from '../../bench/lib/run.mjs';
+import { print } from '../../bench/lib/run.mjs';
 import { sleep } from '../../tests/e2e/lib/cluster.mjs';
 import { blockUdp } from '../../tests/e2e/stage/machines.mjs';
 import { pairsOf } from '../../tests/e2e/stage/observer.mjs';
@@ -13,14 +13,15 @@ import { AMPLITUDE, PITCHES_HZ } from './tones.mjs';
 
 interface Line {
   loss: number;
+  jitterMs: number;
   blocksUdp?: boolean;
 }
 
 const LINES: Record<string, Line> = {
-  loss0: { loss: 0 },
-  loss1: { loss: 0.01 },
-  loss3: { loss: 0.03 },
-  tcp: { loss: 0.01, blocksUdp: true },
+  loss0: { loss: 0, jitterMs: 0 },
+  loss1: { loss: 0.01, jitterMs: 20 },
+  loss3: { loss: 0.03, jitterMs: 20 },
+  tcp: { loss: 0.01, jitterMs: 20, blocksUdp: true },
 };
 const SOURCES: Sources = { voice: 'mouth', hasNoise: false };
 const SEATS = [0, 1];
@@ -57,14 +58,12 @@ async function measureTones({ sound }: Rig, seconds: number): Promise<number[]> 
 }
 
 async function throughStage(rig: Rig, line: Line, seconds: number): Promise<number[]> {
-  const unblock = line.blocksUdp ? blockUdp(rig.seats[1].machine) : undefined;
   const show = await Show.open(rig, SOURCES);
   const speaker = await show.putOnAir(rig.seats[1]);
   const delays = await measureTones(rig, seconds);
   const [{ remote }] = await pairsOf(speaker.page);
   assert.equal(remote.protocol, line.blocksUdp ? 'tcp' : 'udp');
   await show.close();
-  unblock?.();
   return delays;
 }
 
@@ -78,26 +77,34 @@ async function directly(rig: Rig, seconds: number): Promise<number[]> {
 }
 
 function printCalls(name: string, calls: number[][]): void {
+  const lost = calls.flat().filter((ms) => ms === Infinity).length;
+  const medians = calls.map((call) => median(call).toFixed(0));
   printSpread(`delay_${name}`, calls.flat(), 'ms');
-  console.log(`# each call's median: ${calls.map((call) => median(call).toFixed(0)).join(' ')}`);
+  console.log(`# each call's median: ${medians.join(' ')}; tones that were not heard: ${lost}`);
 }
 
-export function measureDelay(settings: Settings): Promise<void> {
-  const { seconds = 15, rounds = 3 } = settings;
-  return withRig({ people: 2 }, async (rig) => {
-    for (const [name, line] of chooseCases(LINES, settings)) {
-      const repairs = rig.seats.map(({ link }) => link.lose(line.loss));
-      const stage: number[][] = [];
-      const direct: number[][] = [];
-      for (const round of range(rounds)) {
-        stage[round] = await throughStage(rig, line, seconds);
-        if (!line.blocksUdp) direct[round] = await directly(rig, seconds);
-      }
-      for (const repair of repairs) repair();
-      printCalls(`${name}_stage`, stage);
-      if (line.blocksUdp) continue;
-      printCalls(`${name}_direct`, direct);
-      print(`delay_${name}_added`, median(stage.flat()) - median(direct.flat()), 'ms');
-    }
-  });
+async function measureLine(rig: Rig, name: string, line: Line, settings: Settings): Promise<void> {
+  const { seconds = 15, rounds = 4 } = settings;
+  const stage: number[][] = [];
+  const direct: number[][] = [];
+  const calls = [async () => stage.push(await throughStage(rig, line, seconds))];
+  // Two browsers can't call each other directly over TCP.
+  if (line.blocksUdp) blockUdp(rig.seats[1].machine);
+  else calls.push(async () => direct.push(await directly(rig, seconds)));
+  for (const { link } of rig.seats) link.lose(line.loss);
+  for (let round = 0; round < rounds; round++) {
+    for (const call of calls) await call();
+    calls.reverse();
+  }
+  printCalls(`${name}_stage`, stage);
+  if (line.blocksUdp) return;
+  printCalls(`${name}_direct`, direct);
+  print(`delay_${name}_added`, median(stage.flat()) - median(direct.flat()), 'ms');
+}
+
+export async function measureDelay(settings: Settings): Promise<void> {
+  for (const [name, line] of chooseCases(LINES, settings)) {
+    const { jitterMs } = line;
+    await withRig({ people: 2, jitterMs }, (rig) => measureLine(rig, name, line, settings));
+  }
 }

@@ -3,18 +3,17 @@
 export interface Devices {
   hz: number;
   amplitude: number;
+  periodMs: number;
   /** A constant tone; a tone with each flash of the camera; or the seat's mouth in PulseAudio. */
   voice: 'constant' | 'flashes' | 'mouth';
   /** With noise, even this small camera needs all the bitrate that its sender allows. */
   hasNoise: boolean;
 }
 
-export const FLASH_PERIOD_MS = 2000;
-
 /** Runs in the page, so it can't use anything else of this file. */
-export function installDevices({ hz, amplitude, voice, hasNoise }: Devices): void {
+export function installDevices({ hz, amplitude, periodMs, voice, hasNoise }: Devices): void {
   const [WIDTH, HEIGHT, FPS] = [320, 180, 30];
-  const [PERIOD_FRAMES, FLASH_FRAMES] = [60, 8];
+  const [PERIOD_FRAMES, FLASH_FRAMES] = [(FPS * periodMs) / 1000, 8];
   const { mediaDevices } = navigator;
   if (!mediaDevices) return;
   const openReal = mediaDevices.getUserMedia.bind(mediaDevices);
@@ -58,7 +57,13 @@ export function installDevices({ hz, amplitude, voice, hasNoise }: Devices): voi
       if (volume && voice === 'flashes') volume.gain.value = isFlash ? amplitude : 0;
       track.requestFrame();
     };
-    setInterval(draw, 1000 / FPS);
+    // An interval has whole milliseconds, so the flashes would drift from their period.
+    const startMs = performance.now();
+    const drawNext = () => {
+      draw();
+      setTimeout(drawNext, startMs + (1000 * frame) / FPS - performance.now());
+    };
+    drawNext();
     return track;
   }
 

@@ -26,7 +26,7 @@ const VICTIMS: Record<string, Role[]> = {
   gateway: ['gateway'],
 };
 const SOURCES: Sources = { voice: 'constant', hasNoise: false };
-const LISTEN_MS = 10_000;
+const LISTEN_MS = 9000;
 /** A shorter gap in the audio does not count as an interruption. */
 const GAP_MS = 200;
 

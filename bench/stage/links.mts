@@ -16,9 +16,10 @@ export interface Traffic {
   packets: number;
 }
 
-/** One program delays the packets of all links. */
-export function startDelay(): void {
-  start(join(top, 'build/jepsen/weir-jepsen-delay'), [String(DELAY_MS)]);
+/** One program delays the packets of all links. It adds up to `jitterMs`, and keeps their order. */
+export function startDelay(jitterMs: number): void {
+  const args = jitterMs > 0 ? [DELAY_MS + jitterMs / 2, jitterMs, 'ordered'] : [DELAY_MS];
+  start(join(top, 'build/jepsen/weir-jepsen-delay'), args.map(String));
 }
 
 export class Link {
@@ -33,15 +34,11 @@ export class Link {
     return [`PREROUTING -i ${device}`, `POSTROUTING -o ${device}`];
   }
 
-  /** Drops that share in each direction. Returns what ends that. */
-  lose(share: number): () => void {
-    const change = (action: string) => {
-      for (const rule of this.bothWays()) {
-        runOn(ROUTER, `iptables -t mangle ${action} ${rule} ${randomPackets(share)} -j DROP`);
-      }
-    };
-    change('-I');
-    return () => change('-D');
+  /** Drops that share in each direction. */
+  lose(share: number): void {
+    for (const rule of this.bothWays()) {
+      runOn(ROUTER, `iptables -t mangle -I ${rule} ${randomPackets(share)} -j DROP`);
+    }
   }
 
   /** Limits the rate in each direction. Returns what ends that. */

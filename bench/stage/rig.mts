@@ -5,13 +5,13 @@ import { range, stops } from '../../bench/lib/run.mjs';
 import type { Cluster } from '../../tests/e2e/lib/cluster.mjs';
 import { type Machine, Network } from '../../tests/e2e/lib/faults/network.mjs';
 import type { Person } from '../../tests/e2e/lib/people.mjs';
-import { addVisitor, launchOn, startOnRouter } from '../../tests/e2e/stage/machines.mjs';
+import { addVisitor, launchOn, ROUTER, runOn, startOnRouter } from '../../tests/e2e/stage/machines.mjs';
 import { observe } from '../../tests/e2e/stage/observer.mjs';
 import { CONFIG, streamer } from '../../tests/e2e/stage/people.mjs';
 import { type Devices, installDevices } from './devices.mjs';
 import { Link, startDelay } from './links.mjs';
 import { Sound } from './sound.mjs';
-import { AMPLITUDE, PITCHES_HZ } from './tones.mjs';
+import { AMPLITUDE, FLASH_PERIOD_MS, PITCHES_HZ } from './tones.mjs';
 
 export type Sources = Pick<Devices, 'voice' | 'hasNoise'>;
 
@@ -33,7 +33,7 @@ export class Seat {
   }
 
   devices(sources: Sources): Devices {
-    return { ...sources, hz: this.hz, amplitude: AMPLITUDE };
+    return { ...sources, hz: this.hz, amplitude: AMPLITUDE, periodMs: FLASH_PERIOD_MS };
   }
 
   async newPage(sources: Sources): Promise<Page> {
@@ -70,16 +70,20 @@ export interface Rig {
 
 /** Runs `measure`, and then ends all that was started. */
 export async function withRig(
-  { people, nodes = 1 }: { people: number; nodes?: number },
+  { people, nodes = 1, jitterMs = 0 }: { people: number; nodes?: number; jitterMs?: number },
   measure: (rig: Rig) => Promise<void>,
 ): Promise<void> {
   const network = new Network();
   stops.push(() => network.remove());
+  // The next rig's links have the same names.
+  for (const table of ['raw', 'mangle', 'nat']) {
+    stops.push(() => runOn(ROUTER, `iptables -t ${table} -F`));
+  }
   try {
     const options = { defaultDeadlines: 'a benchmark' };
     const cluster = (await startOnRouter(CONFIG, nodes, options)) as Rig['cluster'];
     stops.push(() => cluster.stop());
-    startDelay();
+    startDelay(jitterMs);
     const sound = await Sound.start(join(network.dir, 'sound'));
     const seats = range(people).map(
       (number) => new Seat(number, addVisitor(network, cluster, `seat${number}`), sound),

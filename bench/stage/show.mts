@@ -1,6 +1,8 @@
 // One opening of a stage, with its people's pages.
 import type { Page } from 'playwright-core';
-import { allTalk } from '../../tests/e2e/stage/observer.mjs';
+import { until } from '../../tests/e2e/lib/cluster.mjs';
+import { allTalk, pairsOf } from '../../tests/e2e/stage/observer.mjs';
+import { linkAt } from '../../tests/e2e/stage/people.mjs';
 import * as steps from '../../tests/e2e/stage/steps.mjs';
 import { endBroadcast } from '../../tests/e2e/studio/studio.mjs';
 import type { Node, Rig, Seat, Sources } from './rig.mjs';
@@ -59,6 +61,16 @@ export class Show {
     await this.setState(speaker.id, 'on_air');
     await allTalk(this.people.map(({ page }) => page));
     return speaker;
+  }
+
+  /** Opens the pages for OBS on the host's machine. They end with the browser. */
+  async openSources(): Promise<void> {
+    const { sources } = await steps.askStage(this.rig.owner, 'GET', '/sources');
+    for (const { url } of sources) {
+      const page = await this.host.seat.newPage(this.sources);
+      await page.goto(linkAt(this.gateway, url));
+      await until('a source', async () => (await pairsOf(page)).length > 0);
+    }
   }
 
   setState(id: number, state: 'backstage' | 'on_air'): Promise<unknown> {

@@ -1,13 +1,11 @@
 // Each person's audio against their video, in the recording of a full stage.
-import assert from 'node:assert/strict';
 import { print, range } from '../../bench/lib/run.mjs';
 import { sleep } from '../../tests/e2e/lib/cluster.mjs';
-import { FLASH_PERIOD_MS } from './devices.mjs';
 import { median, printSpread, type Settings } from './figures.mjs';
 import { audioOf, flashesOf } from './recording.mjs';
 import { withRig } from './rig.mjs';
 import { Show } from './show.mjs';
-import { spansOf } from './tones.mjs';
+import { FLASH_PERIOD_MS, SAMPLES_PER_MS, spansOf } from './tones.mjs';
 
 const LIMIT_MS = 80;
 const FLASHES_PER_STRETCH = 15;
@@ -20,16 +18,17 @@ function offsetsOf(flashes: number[], tones: number[]): number[] {
   );
 }
 
-function printOffsets(name: string, offsets: number[], seconds: number): void {
-  assert.ok(offsets.length >= FLASHES_PER_STRETCH, `${name}: only ${offsets.length} flashes`);
+/** A flash that is missing, or has no tone, counts as outside the limit. */
+function printOffsets(name: string, offsets: number[], lengthMs: number): void {
+  const sent = Math.max(offsets.length, Math.floor(lengthMs / FLASH_PERIOD_MS));
   const stretches = range(Math.floor(offsets.length / FLASHES_PER_STRETCH)).map((i) =>
     median(offsets.slice(i * FLASHES_PER_STRETCH, (i + 1) * FLASHES_PER_STRETCH)),
   );
   const within = offsets.filter((ms) => Math.abs(ms) <= LIMIT_MS);
   printSpread(`${name}_audio_late`, offsets, 'ms');
-  printSpread(`${name}_audio_late_per_30_s`, stretches, 'ms');
-  print(`${name}_within_${LIMIT_MS}_ms`, (100 * within.length) / offsets.length, '%', 1);
-  console.log(`# about ${Math.round((1000 * seconds) / FLASH_PERIOD_MS)} flashes were sent`);
+  if (stretches.length > 0) printSpread(`${name}_audio_late_per_30_s`, stretches, 'ms');
+  print(`${name}_within_${LIMIT_MS}_ms`, (100 * within.length) / sent, '%', 1);
+  print(`${name}_missing`, sent - offsets.length, 'flashes');
 }
 
 export function measureSync({ seconds = 1800 }: Settings): Promise<void> {
@@ -43,7 +42,7 @@ export function measureSync({ seconds = 1800 }: Settings): Promise<void> {
     for (const { number, hz } of rig.seats) {
       const tones = spansOf(samples, hz, REACH_MS).map(({ fromMs }) => startMs + fromMs);
       const name = number === 0 ? 'sync_host' : `sync_speaker${number}`;
-      printOffsets(name, offsetsOf(flashes[number], tones), seconds);
+      printOffsets(name, offsetsOf(flashes[number], tones), samples.length / SAMPLES_PER_MS);
     }
   });
 }

@@ -6,6 +6,7 @@ export const SAMPLES_PER_MS = SAMPLE_RATE / 1000;
 export const PITCHES_HZ = [500, 900, 1300, 1700];
 /** Of full scale. Four tones together don't clip. */
 export const AMPLITUDE = 0.2;
+export const FLASH_PERIOD_MS = 2000;
 
 const WINDOW_MS = 10;
 const AUDIBLE_LEVEL = AMPLITUDE / 4;

@@ -1,20 +1,24 @@
-/* weir-jepsen-delay MS [SPREAD]: delays each packet of netfilter's queue 0 by MS milliseconds, plus
- * or minus half of SPREAD, so that packets are late and reordered. Runs in a host's namespace until
- * it is killed (then packets pass: --queue-bypass). Needs only nfnetlink_queue; netem is missing in
- * some kernels. Without SPREAD, packets keep their order. */
+/* weir-jepsen-delay MS [SPREAD [ordered]]: delays each packet of netfilter's queue 0 by MS
+ * milliseconds, plus or minus half of SPREAD, so that packets are late and reordered. Runs in a
+ * host's namespace until it is killed (then packets pass: --queue-bypass). Needs only
+ * nfnetlink_queue; netem is missing in some kernels. Without SPREAD, packets keep their order. With
+ * `ordered`, those of each device and direction do, as on a radio link. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <libnetfilter_queue/libnetfilter_queue.h>
 #include <linux/netfilter.h>
 #include <poll.h>
+#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/socket.h>
 #include <time.h>
 
 #define WAITING_MAX 65536u
 #define PACKET_MAX  256 /* bytes copied of each: only its id is needed */
+#define DEVICES_MAX 256u
 
 struct waiting {
     uint64_t due_ns;
@@ -25,6 +29,8 @@ struct waiting {
 static struct waiting waiting[WAITING_MAX];
 static unsigned n_waiting;
 static uint64_t delay_ns, spread_ns, random_state = 88172645463325252u;
+static bool is_ordered;
+static uint64_t last_in_ns[DEVICES_MAX], last_out_ns[DEVICES_MAX];
 
 static uint64_t now_ns(void)
 {
@@ -74,6 +80,17 @@ static uint32_t take(void)
     }
 }
 
+/* Returns a time after that of the previous packet on the same way. */
+static uint64_t keep_order(struct nfq_data *data, uint64_t due_ns)
+{
+    uint64_t *last_ns = &last_in_ns[nfq_get_indev(data) % DEVICES_MAX];
+    if (nfq_get_outdev(data) != 0) {
+        last_ns = &last_out_ns[nfq_get_outdev(data) % DEVICES_MAX];
+    }
+    *last_ns = due_ns > *last_ns ? due_ns : *last_ns + 1;
+    return *last_ns;
+}
+
 static int on_packet(struct nfq_q_handle *q, struct nfgenmsg *message, struct nfq_data *data,
                      void *arg)
 {
@@ -87,7 +104,8 @@ static int on_packet(struct nfq_q_handle *q, struct nfgenmsg *message, struct nf
     if (n_waiting == WAITING_MAX) {
         return nfq_set_verdict(q, id, NF_ACCEPT, 0, NULL);
     }
-    put(now_ns() + delay_ns - spread_ns / 2 + next_random() % (spread_ns + 1), id);
+    uint64_t due_ns = now_ns() + delay_ns - spread_ns / 2 + next_random() % (spread_ns + 1);
+    put(is_ordered ? keep_order(data, due_ns) : due_ns, id);
     return 0;
 }
 
@@ -125,10 +143,14 @@ static uint64_t take_ms(const char *text)
 
 int main(int argc, char **argv)
 {
+    is_ordered = argc == 4 && strcmp(argv[3], "ordered") == 0;
+    if (is_ordered) {
+        argc--;
+    }
     delay_ns = argc == 2 || argc == 3 ? take_ms(argv[1]) : 0;
     spread_ns = argc == 3 ? take_ms(argv[2]) : 0;
     if (delay_ns == 0 || (argc == 3 && spread_ns == 0) || spread_ns > 2 * delay_ns) {
-        (void)fprintf(stderr, "usage: weir-jepsen-delay MILLISECONDS [SPREAD]\n");
+        (void)fprintf(stderr, "usage: weir-jepsen-delay MILLISECONDS [SPREAD [ordered]]\n");
         return 2;
     }
     struct nfq_handle *h = nfq_open();

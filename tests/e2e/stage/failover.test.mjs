@@ -12,7 +12,7 @@ import {
 } from '../studio/studio.mjs';
 import { allTalk, forwarderOf, gatewayOf, observe, pairsOf } from './observer.mjs';
 import { CONFIG, streamer } from './people.mjs';
-import { beginHosting, joinOnAir, roomOf, startBroadcast } from './steps.mjs';
+import { askStage, beginHosting, joinOnAir, roomOf, startBroadcast } from './steps.mjs';
 
 async function newPage(t, browser, scripts) {
   const context = await browser.newContext({ permissions: ['camera', 'microphone'] });
@@ -36,6 +36,16 @@ async function killAndResume(cluster, victim, pages) {
   await allTalk(pages);
 }
 
+/** While all nodes run, a channel's room always opens at the same one. */
+async function findRoom(t, browser, cluster, owner) {
+  const page = await newPage(t, browser, []);
+  await beginHosting(page, cluster.nodes[0], owner);
+  const room = await roomOf(cluster);
+  await page.context().close();
+  await askStage(owner, 'PATCH', '', { open: false });
+  return room;
+}
+
 test('the talk resumes after kill -9 of a node, and the broadcast loses no frame', async (t) => {
   const cluster = await Cluster.start(CONFIG, undefined, 3, { whip: true });
   const browser = await launchWithDevices();
@@ -43,28 +53,29 @@ test('the talk resumes after kill -9 of a node, and the broadcast loses no frame
     await browser.close();
     await cluster.stop();
   });
-  const [first, second] = cluster.nodes;
   const owner = await streamer(cluster, 'mara');
+  const home = await findRoom(t, browser, cluster, owner);
+  const [first, second] = cluster.nodes.filter((node) => node !== home);
   const pages = [await newPage(t, browser, [numberPictures]), await newPage(t, browser, [])];
   const [host, speaker] = pages;
+  const uploads = [];
+  host.on('websocket', (s) => s.url().includes('/api/publish') && uploads.push(s.url()));
   await beginHosting(host, first, owner);
   await joinOnAir(speaker, second, owner, 'Noor');
   await allTalk(pages);
   await startBroadcast(host);
   await storesMore(first, 'mara', 1);
 
+  await t.test("the node that has the host's socket and broadcast", async () => {
+    const before = uploads.length;
+    await killAndResume(cluster, await gatewayOf(host, cluster), pages);
+    assert.ok(uploads.length > before, 'the broadcast has not moved');
+  });
+
   await t.test('the node of the room and of the forwarder', async () => {
     const room = await roomOf(cluster);
     assert.equal((await forwarderOf(host, cluster)).name, room.name);
     await killAndResume(cluster, room, pages);
-  });
-
-  await t.test('a node that only passes a socket on to the room', async () => {
-    const room = await roomOf(cluster);
-    const gateways = await Promise.all(pages.map((page) => gatewayOf(page, cluster)));
-    const gateway = gateways.find((node) => node !== room);
-    assert.ok(gateway, 'both pages are connected to the node of the room');
-    await killAndResume(cluster, gateway, pages);
   });
 
   const url = await endBroadcast(host, first, 'mara');

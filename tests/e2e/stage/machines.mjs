@@ -49,11 +49,9 @@ export function addVisitor(network, cluster, name) {
   return machine;
 }
 
-/** Drops the machine's UDP packets, like a firewall in an office. Returns what ends that. */
+/** Drops the machine's UDP packets, like a firewall in an office. */
 export function blockUdp(machine) {
-  const rule = `PREROUTING -i ${machine.device} -p udp -j DROP`;
-  runOn(ROUTER, `iptables -t raw -A ${rule}`);
-  return () => runOn(ROUTER, `iptables -t raw -D ${rule}`);
+  runOn(ROUTER, `iptables -t raw -A PREROUTING -i ${machine.device} -p udp -j DROP`);
 }
 
 /** The path of a script that runs a browser on the machine. With `sound`, the variables of
