@@ -45,7 +45,7 @@ export function installDevices({ hz, amplitude, periodMs, voice, hasNoise }: Dev
     });
     const pen = canvas.getContext('2d', { alpha: false }) as CanvasRenderingContext2D;
     const backgrounds = Array.from({ length: 11 }, () => makeBackground(pen));
-    const [track] = canvas.captureStream(0).getVideoTracks() as CanvasCaptureMediaStreamTrack[];
+    const [track] = canvas.captureStream().getVideoTracks();
     let frame = 0;
     const draw = () => {
       frame++;
@@ -55,7 +55,6 @@ export function installDevices({ hz, amplitude, periodMs, voice, hasNoise }: Dev
       if (isFlash) pen.fillRect(0, 0, WIDTH, HEIGHT);
       pen.fillRect((4 * frame) % WIDTH, HEIGHT - 16, 16, 16);
       if (volume && voice === 'flashes') volume.gain.value = isFlash ? amplitude : 0;
-      track.requestFrame();
     };
     // An interval has whole milliseconds, so the flashes would drift from their period.
     const startMs = performance.now();

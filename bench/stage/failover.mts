@@ -1,5 +1,4 @@
 // From kill -9 of a node until two people hear each other again, during a broadcast.
-import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { sleep } from '../../tests/e2e/lib/cluster.mjs';
 import { forwarderOf, gatewayOf } from '../../tests/e2e/stage/observer.mjs';
@@ -26,6 +25,7 @@ const VICTIMS: Record<string, Role[]> = {
   gateway: ['gateway'],
 };
 const SOURCES: Sources = { voice: 'constant', hasNoise: false };
+const TRIES_MAX = 20;
 const LISTEN_MS = 9000;
 /** A shorter gap in the audio does not count as an interruption. */
 const GAP_MS = 200;
@@ -38,11 +38,11 @@ async function rolesOf({ cluster }: Rig, { host }: Show): Promise<Roles> {
   };
 }
 
-async function findRoles(rig: Rig): Promise<Roles> {
+async function findRoom(rig: Rig): Promise<Node> {
   const show = await Show.open(rig, SOURCES);
-  const roles = await rolesOf(rig, show);
+  const room = await roomOf(rig.cluster);
   await show.close();
-  return roles;
+  return room;
 }
 
 async function restart({ cluster }: Rig, node: Node): Promise<void> {
@@ -51,14 +51,26 @@ async function restart({ cluster }: Rig, node: Node): Promise<void> {
   await cluster.settled();
 }
 
-/** A room prefers its own node as the forwarder, so that node loses its WHIP port. Returns the
- * node that has neither role. */
+/** A room prefers its own node as the forwarder, so that node loses its WHIP port. Returns
+ * another node. */
 async function separateRoles(rig: Rig, room: Node): Promise<Node> {
   const ownPort = new RegExp(`^(cluster.node = ${room.name} .*) whip=\\S+`, 'm');
   writeFileSync(room.config, readFileSync(room.config, 'utf8').replace(ownPort, '$1'));
   await restart(rig, room);
-  const { forwarder } = await findRoles(rig);
-  return rig.cluster.nodes.filter((node) => node !== room && node !== forwarder)[0];
+  return rig.cluster.nodes.filter((node) => node !== room)[0];
+}
+
+/** The room picks another node at random, so the stage opens until one has just these roles. */
+async function openWithVictim(rig: Rig, gateway: Node, wanted: Role[]) {
+  for (let tries = 0; tries < TRIES_MAX; tries++) {
+    const show = await Show.open(rig, SOURCES, gateway);
+    const roles = await rolesOf(rig, show);
+    const victim = roles[wanted[0]];
+    const ofVictim = VICTIMS.all.filter((role) => roles[role] === victim);
+    if (String(ofVictim) === String(wanted)) return { show, victim };
+    await show.close();
+  }
+  throw new Error(`no node has only the roles ${wanted.join()}`);
 }
 
 /** For both directions: when the last interruption has ended, and how long all of them were. */
@@ -81,11 +93,8 @@ async function listenToKill(rig: Rig, victim: Node) {
 }
 
 async function killOnce(rig: Rig, name: string, gateway: Node, figures: Figures): Promise<void> {
-  const show = await Show.openFull(rig, SOURCES, gateway);
-  const roles = await rolesOf(rig, show);
-  const victim = roles[VICTIMS[name][0]];
-  const ofVictim = Object.entries(roles).filter(([, node]) => node === victim);
-  assert.deepEqual(Object.keys(Object.fromEntries(ofVictim)), VICTIMS[name]);
+  const { show, victim } = await openWithVictim(rig, gateway, VICTIMS[name]);
+  await show.putOnAir(rig.seats[1]);
   await show.host.page.evaluate(numberPictures);
   await show.startBroadcast();
   await storesMore(gateway, rig.owner.name, 1);
@@ -104,7 +113,7 @@ export async function measureFailover(settings: Settings): Promise<void> {
   for (const [name, roles] of chooseCases(VICTIMS, settings)) {
     await withRig({ people: 2, nodes: 3 }, async (rig) => {
       const figures = new Figures();
-      const { room } = await findRoles(rig);
+      const room = await findRoom(rig);
       const gateway = roles.length > 1 ? room : await separateRoles(rig, room);
       for (let round = 0; round < rounds; round++) await killOnce(rig, name, gateway, figures);
       figures.print();

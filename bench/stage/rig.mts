@@ -5,7 +5,13 @@ import { range, stops } from '../../bench/lib/run.mjs';
 import type { Cluster } from '../../tests/e2e/lib/cluster.mjs';
 import { type Machine, Network } from '../../tests/e2e/lib/faults/network.mjs';
 import type { Person } from '../../tests/e2e/lib/people.mjs';
-import { addVisitor, launchOn, ROUTER, runOn, startOnRouter } from '../../tests/e2e/stage/machines.mjs';
+import {
+  addVisitor,
+  launchOn,
+  ROUTER,
+  runOn,
+  startOnRouter,
+} from '../../tests/e2e/stage/machines.mjs';
 import { observe } from '../../tests/e2e/stage/observer.mjs';
 import { CONFIG, streamer } from '../../tests/e2e/stage/people.mjs';
 import { type Devices, installDevices } from './devices.mjs';
