@@ -21,7 +21,7 @@
 #define SECOND_US 1000000
 #define PASSWORD  "a+password+of+22+characters"
 #define NO_REPLY  1
-#define ROOMS     8
+#define ROOMS     32
 #define SLOTS     3
 
 struct gathering {
@@ -38,7 +38,7 @@ static struct {
     struct stage_forwarding *forwarding;
     call_handler serve;
     struct stage_pairs of_stage[ROOMS]; /* in the process; the first room has stage 1 */
-    struct gathering gatherings[8];
+    struct gathering gatherings[ROOMS];
     unsigned n_gatherings;
     int rc;
     char routes[256]; /* of the last reply */
