@@ -277,7 +277,10 @@ test('an invited chatter is told in the chat, by push and by mail', async (t) =>
   assert.equal(browser.messages[0].url, `/-/stage/talk#${first.key}`);
   await ivy.must('PUT', '/api/me/notifications', { live_push: true, live_email: true });
   const second = await newLink({ user: 'ivy' });
-  await until('a mail and a push', () => mails().includes(second.key) && browser.messages.length === 2);
+  await until(
+    'a mail and a push',
+    () => mails().includes(second.key) && browser.messages.length === 2,
+  );
   assert.ok(!mails().includes(first.key));
 
   const ownLinks = async (person) => (await person.must('GET', `${path}/own-links`)).links;
