@@ -4,11 +4,16 @@ import { replace } from '../app/dom';
 import { clock, number } from '../app/format';
 import { Icon } from '../parts/icon';
 import { userName } from '../app/session';
-import { SubscribeToChat } from '../parts/subscribe';
-import { t } from '../text';
+import { later } from '../parts/later';
+import { t, withTexts } from '../text';
 import type { Contest, Pin } from 'weir-client/chat/events';
 import { useAct, useSecondsUntil, type InRoom } from './hooks';
 import { textNodes } from './line';
+
+const SubscribeToChat = later(
+  async () => (await withTexts('subscribe', import('../parts/subscribe'))).SubscribeToChat,
+  () => null,
+);
 
 const RESULT_S = 60;
 const USUAL_STAKE = 10;

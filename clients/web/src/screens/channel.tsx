@@ -1,7 +1,7 @@
 // A channel: its player while it is live, what it has shown while it is not, and its chat.
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { useChannelState } from '../app/channel_state';
-import { useLoaded, useTitle } from '../app/hooks';
+import { useTitle } from '../app/hooks';
 import { hue, since } from '../app/format';
 import { loadChannel, useAddress } from '../app/moved';
 import { categoryPath, go, pageNamed, type Place } from '../app/router';

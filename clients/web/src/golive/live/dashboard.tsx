@@ -5,7 +5,6 @@ import { isOff } from '../../app/features';
 import { useLoaded } from '../../app/hooks';
 import { me } from '../../app/session';
 import { hasUnsaved } from '../../app/unsaved';
-import { LiveAudienceNote } from '../../audience/note';
 import { isChatOff } from '../../chat/off';
 import type { RoomState } from '../../chat/state';
 import { ask, channel, stream, type Pull, type Stream } from '../../net/api';
@@ -19,6 +18,7 @@ import {
   About,
   BrowserStudio,
   Key,
+  LiveAudienceNote,
   OutageNote,
   PlaybackFigures,
   Restream,

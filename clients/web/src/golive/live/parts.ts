@@ -13,6 +13,10 @@ export const BrowserStudio = later(
   Nothing,
 );
 export const Key = later(async () => (await withTexts('key', import('../key'))).Key, Nothing);
+export const LiveAudienceNote = later(
+  async () => (await withTexts('note', import('../../audience/note'))).LiveAudienceNote,
+  Nothing,
+);
 export const OutageNote = later(
   async () => (await withTexts('outage', import('../outage'))).OutageNote,
   Nothing,
