@@ -36,7 +36,7 @@ function table(file: string, name: string, rows: string[]): Output {
 }
 
 export function webTypes(): Output[] {
-  const changes = operations.filter(({ name }) => /^(POST|PUT|DELETE) .api/.test(name));
+  const changes = operations.filter(({ name }) => /^(POST|PUT|PATCH|DELETE) .api/.test(name));
   const reads = operations.filter(({ name }) => name.startsWith('GET /api/'));
   return [
     table('routes.d.ts', 'Routes', changes.map(rowOf)),

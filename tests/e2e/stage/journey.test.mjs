@@ -41,7 +41,7 @@ function press(text) {
   return true;
 }
 
-/** Without a sound output, Firefox runs no AudioContext, so its own fake microphone has the tone. */
+/** Without a sound output Firefox runs no AudioContext, so its fake microphone has the tone. */
 async function joinInFirefox(t, url, name) {
   const { hz, colour } = PEOPLE[name];
   const browser = await startFirefox({

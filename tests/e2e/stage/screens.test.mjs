@@ -3,9 +3,10 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
-import { chatLoaded, inspect, openPage } from '../lib/browser.mjs';
+import { chatLoaded, inspect, openPage, playerState, pressControl } from '../lib/browser.mjs';
 import { Cluster, freePorts, top, until } from '../lib/cluster.mjs';
 import { join } from '../lib/site.mjs';
+import { publish } from '../lib/stream.mjs';
 import { launchWithDevices } from '../studio/studio.mjs';
 import * as stage from './pages.mjs';
 import { CONFIG, hostOf, pageOf, streamer } from './people.mjs';
@@ -265,19 +266,25 @@ test('the desk mutes and removes speakers, and a chatter’s card invites', asyn
   const { owner, must, knock } = await stageOf('noor');
   const { id } = await knock('Ana');
   await must('PATCH', `/speakers/${id}`, { state: 'backstage' });
-  await join(site.cluster, 'kofi');
-  const desk = await pageOf(t, site, 'host', { account: owner });
-  await desk.goto(`${site.cluster.nodes[0].http}/-/moderate/noor`);
-  await chatLoaded(desk);
+  const deskOf = async (account) => {
+    const page = await pageOf(t, site, 'host', { account });
+    await page.goto(`${site.cluster.nodes[0].http}/-/moderate/noor`);
+    await chatLoaded(page);
+    return page;
+  };
+  const moderator = await join(site.cluster, 'kofi');
+  await owner.must('PUT', '/api/channels/noor/roles/kofi', { role: 'moderator' });
+  const desk = await deskOf(moderator);
   await stage.mute(desk, 'Ana');
   await looksRight(desk, 'desk');
   await stage.remove(desk, 'Ana');
   await getsFocus(stage.boxOf(desk).getByRole('heading'));
 
-  await desk.locator('input[name=user]').first().fill('kofi');
-  await desk.keyboard.press('Enter');
-  await stage.button(desk, 'Invite to the stage').click();
-  await desk.getByText('kofi is invited.').waitFor();
+  const ownDesk = await deskOf(owner);
+  await ownDesk.locator('input[name=user]').first().fill('kofi');
+  await ownDesk.keyboard.press('Enter');
+  await stage.button(ownDesk, 'Invite to the stage').click();
+  await ownDesk.getByText('kofi is invited.').waitFor();
   const [{ user, url }] = (await must('GET', '/links')).links;
   assert.equal(user, 'kofi');
   const stranger = await pageOf(t, site, 'Ana');
@@ -312,4 +319,17 @@ test('a port that a speaker can not reach is named to the speaker and the host',
   await stage.admit(host, 'Ana');
   await ana.getByRole('alert').getByText(`Port ${closedPort} of`).waitFor();
   await stage.rowOf(host, 'Ana').getByText(`port ${site.cluster.nodes[0].ports.rtmps}`).waitFor();
+});
+
+test('the player of a host with OBS stays silent during the talk', async (t) => {
+  const { host, owner } = await hostOf(t, site, 'lena');
+  const { stream_key: key } = await owner.must('POST', '/api/channels/lena/key');
+  const url = `${site.cluster.nodes[0].rtmp}/${key}`;
+  const encoder = publish(url, undefined, 'testsrc2=size=192x108:rate=15');
+  t.after(() => encoder.stop());
+  await until('a picture', async () => (await playerState(host)).frames > 0);
+  await stage.openStage(host);
+  await pressControl(host, 'Unmute (m)');
+  await host.getByText('The player stays silent').waitFor();
+  assert.ok(await host.locator('.player video').evaluate((video) => video.muted));
 });

@@ -3,7 +3,7 @@
 import type { Reads } from './reads.js';
 import type { Routes } from './routes.js';
 
-export type Change = 'POST' | 'PUT' | 'DELETE';
+export type Change = 'POST' | 'PUT' | 'PATCH' | 'DELETE';
 
 type Pattern<R> = R extends `${infer A}*${infer B}` ? `${A}${string}${Pattern<B>}` : R;
 type Slashes<S> = S extends `${string}/${infer Rest}` ? `/${Slashes<Rest>}` : '';

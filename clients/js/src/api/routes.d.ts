@@ -86,6 +86,12 @@ export interface Routes {
   'DELETE /api/me/ties/user/*': [Empty, A.Ties];
   'DELETE /api/me/tokens/*': [Empty, object];
   'DELETE /api/whip/*': [Empty, object];
+  'PATCH /api/channels/*/stage': [{ open?: boolean; layout?: 'grid' | 'focus';
+    featured?: number }, A.Stage];
+  'PATCH /api/channels/*/stage/speakers/*': [{ state?: 'backstage' | 'on_air'; muted?: boolean;
+    may_broadcast?: boolean; reason?: string }, A.Speaker];
+  'PATCH /api/channels/*/uploads/*': [Blob, object];
+  'PATCH /api/whip/*': [Blob, object];
   'POST /api/admin/channels': [{ name: string; owner: string; title?: string }, A.ChannelTexts];
   'POST /api/admin/channels/*': [{ title?: string; category?: string; language?: string;
     tags?: Array<string>; description?: string; owner?: string; reason?: string }, A.ChannelTexts];

@@ -1,7 +1,7 @@
 // On a stage, other people's actions remove buttons. The focus must not fall back to the page.
 import { useLayoutEffect, useRef } from 'preact/hooks';
 
-/** When the focused element inside the result is removed, its `[data-focus-home]` gets the focus. */
+/** When the focused element in the area is removed, its `[data-focus-home]` gets the focus. */
 export function useFocusKept<T extends HTMLElement>() {
   const area = useRef<T>(null);
   useLayoutEffect(() => {

@@ -58,10 +58,8 @@ export function SpeakerRow(props: Props) {
       <div class="row">
         {props.picture}
         <div class="grow">
-          <p class="one">
-            <strong>
-              <bdi>{name}</bdi>
-            </strong>
+          <p class="one" dir="auto">
+            <strong>{name}</strong>
           </p>
           <p class={state === 'on_air' ? 'live' : 'mark'}>{t.stageStates[state]}</p>
           <p class="muted small">{facts.filter(Boolean).join(' · ')}</p>

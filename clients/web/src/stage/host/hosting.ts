@@ -119,7 +119,7 @@ function holdPage(): () => void {
   return () => over.abort();
 }
 
-/** A page that broadcasts loses its speakers with the talk, so taking that over needs a question. */
+/** A page that broadcasts loses its speakers with the talk, so a takeover needs a question. */
 export async function joinTalk(channel: string): Promise<void> {
   if (!window.isSecureContext) return;
   const { held = [] } = await navigator.locks.query();

@@ -41,8 +41,8 @@ function OtherTile({ talk, person }: { talk: Talk; person: Person }) {
     <li aria-label={name}>
       <PersonPicture person={person} peer={talk.peers.value.get(id)} />
       <p class="row">
-        <strong class="one">
-          <bdi>{name}</bdi>
+        <strong class="one" dir="auto">
+          {name}
         </strong>
         <span class="mark">{id === HOST_ID ? t.stageHost : t.stageStates[state]}</span>
         {(muted || (connected && !microphone)) && <span class="mark">{t.stageMuted}</span>}
