@@ -15,14 +15,15 @@ test("a stage's pictures keep the time of the audio while its clock recovers fro
     const pageMs = block * 20 + (block >= 100 ? 300 : 0);
     const audioMs = clock.map(block * 20, pageMs);
     worstLagMs = Math.max(worstLagMs, pageMs - audioMs);
-    assert.ok(Math.abs(timeBeside(audioMs, pageMs) - audioMs) <= 20);
+    assert.ok(Math.abs(timeBeside(audioMs, pageMs, 10) - audioMs) <= 20);
   }
   assert.equal(worstLagMs, 300);
 });
 
-test("a stage's pictures continue when the audio has stopped or has never started", () => {
-  assert.equal(timeBeside(1000, 2000), 2000);
-  assert.equal(timeBeside(-Infinity, 2000), 2000);
+test("a stage's pictures continue when the audio stops, never starts or comes in bursts", () => {
+  assert.equal(timeBeside(1000, 2000, 10), 2000);
+  assert.equal(timeBeside(-Infinity, 2000, 10), 2000);
+  assert.equal(timeBeside(1920, 2000, 85), 2000);
 });
 
 test('audio and video are shifted only as far as both measures agree', () => {
@@ -52,12 +53,13 @@ test('the lag comes from the newest interval, and is unknown while no video flow
 });
 
 test('lost time is reported once, but not drift, bursts or a stall that is caught up', () => {
-  const reports = (offsetAt) => {
-    const watch = new StallWatch();
+  const reports = (offsetAt, burstMs = 0) => {
+    const watch = new StallWatch(burstMs);
     return Array.from({ length: 50_000 }, (_, block) => watch.see(offsetAt(block))).filter(Boolean);
   };
   assert.equal(reports((block) => block * 0.004 + (block % 4) * 20).length, 0);
   assert.equal(reports((block) => (block < 50 ? 0 : Math.max(0, 600 - block * 10))).length, 0);
+  assert.equal(reports((block) => (block % 15) * 8 + (block % 15 ? 25 : 0), 120).length, 0);
   assert.equal(reports((block) => (block < 50 ? 0 : 100)).length, 1);
 });
 

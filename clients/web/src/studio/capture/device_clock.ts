@@ -3,16 +3,16 @@
 const WINDOW = 50;
 /** A sample that is this late shows a clock that has stood still. */
 const PAUSE_MS = 500;
-/** A device delivers in bursts, so its time is up to this far behind without having stalled. */
-const BURST_MS = 20;
+const BURST_MIN_MS = 20;
 
 /**
  * The time for an event that must stay in sync with a device whose mapped time is `mappedMs` now.
  * After a short stall, that lags the page's time for a whole window, and the event must lag too.
+ * A device works in bursts, so it is up to `burstMs` behind without having stalled.
  */
-export function timeBeside(mappedMs: number, pageMs: number): number {
+export function timeBeside(mappedMs: number, pageMs: number, burstMs: number): number {
   if (pageMs - mappedMs >= PAUSE_MS) return pageMs;
-  return Math.min(pageMs, mappedMs + BURST_MS);
+  return Math.min(pageMs, mappedMs + Math.max(burstMs, BURST_MIN_MS));
 }
 
 export class DeviceClock {

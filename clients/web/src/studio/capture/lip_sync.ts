@@ -35,10 +35,14 @@ export class StallWatch {
   private usualMs = Infinity;
   private late: number[] = [];
 
+  /** The context works in bursts of that length. */
+  constructor(private readonly burstMs: number) {}
+
   /** Takes each block's arrival time less its context time. True once for each loss. */
   see(offsetMs: number): boolean {
     this.usualMs = Math.min(this.usualMs + DRIFT_MS, offsetMs);
-    this.late = offsetMs - this.usualMs > STALL_MS ? [...this.late, offsetMs] : [];
+    const isLate = offsetMs - this.usualMs > STALL_MS + this.burstMs;
+    this.late = isLate ? [...this.late, offsetMs] : [];
     if (this.late.length < STALL_BLOCKS) return false;
     this.usualMs = Math.min(...this.late);
     this.late = [];

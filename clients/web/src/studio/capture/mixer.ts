@@ -45,7 +45,7 @@ export class Mixer {
   });
   private readonly clock = new DeviceClock();
   private readonly inputs = new Map<string, Input>();
-  private readonly stalls = new StallWatch();
+  private readonly stalls = new StallWatch(1000 * this.context.baseLatency);
   private blocks = 0;
   private peak = 0;
   /** From the context's time to the time that its blocks get. */
@@ -99,7 +99,9 @@ export class Mixer {
 
   /** The time that the audio which is being mixed now will get. */
   nowMs(): number {
-    return timeBeside(1000 * this.context.currentTime + this.contextOffsetMs, performance.now());
+    const { currentTime, baseLatency } = this.context;
+    const mappedMs = 1000 * currentTime + this.contextOffsetMs;
+    return timeBeside(mappedMs, performance.now(), 1000 * baseLatency);
   }
 
   newTrack(): MediaStreamTrack {
