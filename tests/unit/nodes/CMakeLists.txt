@@ -35,7 +35,7 @@ weir_test(speech_queue SOURCES services/test_speech_queue.c
 weir_fuzz(speech_response SOURCES ${CMAKE_SOURCE_DIR}/tests/fuzz/text/speech_response.c
   DEPS nodes/shared store media views net clients/log proto log config base)
 weir_test(stage_roster SOURCES services/stage/test_roster.c
-  DEPS nodes/shared store media views net clients/log proto log config base PKGS jansson)
+  DEPS nodes/shared nodes/homes store media views net clients/log proto log config base PKGS jansson)
 weir_test(stage_messages SOURCES services/stage/test_messages.c
   DEPS nodes/shared store media views net clients/log proto log config base PKGS jansson)
 weir_test(stage_routing SOURCES services/stage/test_routing.c
