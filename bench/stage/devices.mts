@@ -6,13 +6,14 @@ export interface Devices {
   periodMs: number;
   /** A constant tone; a tone with each flash of the camera; or the seat's mouth in PulseAudio. */
   voice: 'constant' | 'flashes' | 'mouth';
-  /** With noise, even this small camera needs all the bitrate that its sender allows. */
+  /** With noise, a camera of 180p needs all the bitrate that it gets. Without, it has 90p. */
   hasNoise: boolean;
 }
 
 /** Runs in the page, so it can't use anything else of this file. */
 export function installDevices({ hz, amplitude, periodMs, voice, hasNoise }: Devices): void {
-  const [WIDTH, HEIGHT, FPS] = [320, 180, 30];
+  const [WIDTH, HEIGHT] = hasNoise ? [320, 180] : [160, 90];
+  const FPS = 30;
   const [PERIOD_FRAMES, FLASH_FRAMES] = [(FPS * periodMs) / 1000, 8];
   const { mediaDevices } = navigator;
   if (!mediaDevices) return;

@@ -1,5 +1,6 @@
 // What a part is asked to do, and how it prints its results.
-import { percentile } from '../../bench/lib/run.mjs';
+import { type CpuInfo, cpus } from 'node:os';
+import { percentile, print, sum } from '../../bench/lib/run.mjs';
 
 export interface Settings {
   seconds?: number;
@@ -31,6 +32,16 @@ export class Figures {
     for (const [name, { values, unit, digits }] of this.all)
       printSpread(name, values, unit, digits);
   }
+}
+
+/** Returns what prints how busy the cores have been since now. Near 100 %, browsers fall behind. */
+export function watchLoad(name: string): () => void {
+  const idleMs = () => sum(cpus(), ({ times }: CpuInfo) => times.idle + times.nice);
+  const [before, startMs] = [idleMs(), performance.now()];
+  return () => {
+    const availableMs = (performance.now() - startMs) * cpus().length;
+    print(`${name}_machine_load`, 100 - (100 * (idleMs() - before)) / availableMs, '%');
+  };
 }
 
 /** Those of a part's cases that the command line wants. */

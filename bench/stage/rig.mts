@@ -24,6 +24,15 @@ export type Sources = Pick<Devices, 'voice' | 'hasNoise'>;
 /** Nobody sees the pages, and a small window is cheap to draw. */
 const VIEWPORT = { width: 480, height: 360 };
 
+/** Runs in the page. Without a GPU, showing video costs more than decoding it. */
+function hideMovingParts(): void {
+  const sheet = new CSSStyleSheet();
+  sheet.replaceSync(`video, canvas { display: none !important }
+    meter, [role=meter] { opacity: 0 !important }
+    * { animation: none !important; transition: none !important }`);
+  document.adoptedStyleSheets = [sheet];
+}
+
 export class Seat {
   readonly link: Link;
   readonly hz: number;
@@ -48,6 +57,7 @@ export class Seat {
     const context = await browser.newContext({ viewport: VIEWPORT, permissions });
     await context.addInitScript(installDevices, this.devices(sources));
     await context.addInitScript(observe);
+    await context.addInitScript(hideMovingParts);
     const page = await context.newPage();
     page.on('dialog', (dialog) => void dialog.accept());
     page.on('pageerror', (error) => console.error(`seat ${this.number}: ${error.message}`));

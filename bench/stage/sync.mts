@@ -1,7 +1,7 @@
 // Each person's audio against their video, in the recording of a full stage.
 import { print, range } from '../../bench/lib/run.mjs';
 import { sleep } from '../../tests/e2e/lib/cluster.mjs';
-import { median, printSpread, type Settings } from './figures.mjs';
+import { median, printSpread, type Settings, watchLoad } from './figures.mjs';
 import { audioOf, flashesOf } from './recording.mjs';
 import { withRig } from './rig.mjs';
 import { Show } from './show.mjs';
@@ -35,7 +35,9 @@ export function measureSync({ seconds = 1800 }: Settings): Promise<void> {
   return withRig({ people: 4 }, async (rig) => {
     const show = await Show.openFull(rig, { voice: 'flashes', hasNoise: false });
     await show.startBroadcast();
+    const printLoad = watchLoad('sync');
     await sleep(1000 * seconds);
+    printLoad();
     const url = await show.endBroadcast();
     await show.close();
     const [{ startMs, samples }, flashes] = await Promise.all([audioOf(url), flashesOf(url)]);

@@ -1,7 +1,7 @@
 // Four people talk, first without a limit, and then with one speaker's link at 300 kbit/s.
 import { sleep } from '../../tests/e2e/lib/cluster.mjs';
 import { pairsOf } from '../../tests/e2e/stage/observer.mjs';
-import { Figures, type Settings } from './figures.mjs';
+import { Figures, type Settings, watchLoad } from './figures.mjs';
 import { type Rig, withRig } from './rig.mjs';
 import { type Participant, Show } from './show.mjs';
 import { earOf } from './sound.mjs';
@@ -45,7 +45,9 @@ async function listen(rig: Rig, show: Show, seconds: number, figures: Figures, p
   await sleep(SETTLE_MS);
   const before = await readAll();
   const tape = await rig.sound.record();
+  const printLoad = watchLoad(prefix);
   await sleep(1000 * seconds);
+  printLoad();
   tape.stop();
   const after = await readAll();
   for (const [to, listener] of show.people.entries()) {
