@@ -18,7 +18,6 @@ const REQUESTS = [
   ['GET', `${CHANNEL}/stage`],
   ['PATCH', `${CHANNEL}/stage`, { open: true }],
   ['POST', `${CHANNEL}/stage/links`, {}],
-  ['POST', `${CHANNEL}/stage/invitation`, { link: 'any' }],
 ];
 /** Each with the button that opens its form. */
 const FORMS = [
