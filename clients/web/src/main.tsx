@@ -13,7 +13,6 @@ import './style/community.css';
 import './style/screens.css';
 import './style/look.css';
 import './style/schedule.css';
-import './style/paywall.css';
 import './style/videos.css';
 import './style/brand.css';
 import './style/fallbacks.css';

@@ -9,6 +9,7 @@ import { awaitPayment } from '../parts/thanks';
 import { t } from '../text';
 import { tierName, TIERS } from './names';
 import { cheapestTier } from './offer';
+import '../style/paywall.css';
 
 /** Each with whether the tier unlocks it. */
 function videoBenefits(offer: ChannelOffer, tier: number): [string, boolean][] {

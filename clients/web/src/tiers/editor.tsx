@@ -7,6 +7,7 @@ import { Form } from '../parts/form';
 import { t } from '../text';
 import { WaitingNote } from '../upgrade/note';
 import { TIERS } from './names';
+import '../style/paywall.css';
 
 const NAME_MAX = 30;
 const TEXT_MAX = 200;

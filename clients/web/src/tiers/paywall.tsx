@@ -22,6 +22,7 @@ import { needsTierText } from './names';
 import { signUpToBuy, useResumed } from './newcomer';
 import { subjectTier } from './offer';
 import { hasPlan, isRunning, useOwn } from './own';
+import '../style/paywall.css';
 
 const CONFIRMATION_MS = 1500;
 

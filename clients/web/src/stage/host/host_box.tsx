@@ -8,7 +8,6 @@ import { shownStage, talkChannel } from '../../studio/state';
 import { t, withTexts } from '../../text';
 import { useFocusKept } from '../focus';
 import { changeStage, useStage } from '../requests';
-import '../speakers.css';
 
 const Loading = () => <p class="muted">{t.loading}</p>;
 const loadOpenStage = () => withTexts('open_stage', import('./open_stage'));
