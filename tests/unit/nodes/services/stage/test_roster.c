@@ -47,9 +47,12 @@ static const char *pairs_text(void)
     for (unsigned i = 0; i < roster.n_pairs; i++) {
         const struct roster_member *offerer = roster.pairs[i].sides[ROSTER_OFFERER].member;
         const struct roster_member *answerer = roster.pairs[i].sides[ROSTER_ANSWERER].member;
-        const bool is_source = answerer->role == STAGE_AS_SOURCE;
-        strbuf_printf(&out, "%s%u-%s%u", i > 0 ? " " : "", offerer->id, is_source ? "s" : "",
-                      is_source ? answerer->seat : answerer->id);
+        strbuf_printf(&out, "%s%u-", i > 0 ? " " : "", offerer->id);
+        if (answerer->role == STAGE_AS_SOURCE) {
+            strbuf_printf(&out, "s%u", answerer->seat);
+        } else {
+            strbuf_printf(&out, "%u", answerer->id);
+        }
     }
     return text;
 }
