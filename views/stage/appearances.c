@@ -1,6 +1,5 @@
 #include "views/stage/appearances.h"
 
-#include <limits.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -9,36 +8,35 @@
 
 /* --- Reading --- */
 
-#define WALK_ENDED INT_MAX
-
 struct walk {
     struct appearance_key before;
     bool is_closed; /* the stage */
     int64_t closes_ms;
-    unsigned left;
     appearance_cb cb;
     void *data;
 };
 
-static int take(const struct stored_key *kv, struct appearance_key key, struct appearance *ret)
+static int take(const struct stored_key *kv, struct appearance_key key,
+                struct appearance *ret_appearance)
 {
     const Weir__StoredAppearance *m = NULL;
     int rc = stored_message(kv, &m);
     if (rc != 0) {
         return rc;
     }
-    *ret = (struct appearance){.key = key, .end_ms = m->end_ms};
+    struct appearance a = {.key = key, .end_ms = m->end_ms};
     if (strlen(m->name) > SPEAKER_NAME_MAX || m->n_channels > APPEARANCE_CHANNELS_MAX ||
-        !stored_name(kv, "user", ret->user)) {
+        !stored_name(kv, "user", a.user)) {
         return WEIR_ECORRUPT;
     }
-    text_copy(ret->name, sizeof(ret->name), m->name);
-    for (; ret->n_channels < m->n_channels; ret->n_channels++) {
-        if (!name_valid(m->channels[ret->n_channels])) {
+    text_copy(a.name, sizeof(a.name), m->name);
+    for (; a.n_channels < m->n_channels; a.n_channels++) {
+        if (!name_valid(m->channels[a.n_channels])) {
             return WEIR_ECORRUPT;
         }
-        text_copy(ret->channels[ret->n_channels], NAME_LEN_MAX + 1, m->channels[ret->n_channels]);
+        text_copy(a.channels[a.n_channels], NAME_LEN_MAX + 1, m->channels[a.n_channels]);
     }
+    *ret_appearance = a;
     return 0;
 }
 
@@ -55,9 +53,6 @@ static int visit(void *data, const struct stored_key *kv)
                                        (uint32_t)stored_number(kv, "speaker")};
     if (!is_before(key, walk->before)) {
         return 0;
-    }
-    if (walk->left-- == 0) {
-        return WALK_ENDED;
     }
     int rc = take(kv, key, &a);
     if (rc != 0) {
@@ -84,7 +79,6 @@ int appearances_before(struct views *views, const char *channel, struct appearan
         struct walk walk = {.before = key,
                             .is_closed = stage->closes_ms <= now_ms,
                             .closes_ms = stage->closes_ms,
-                            .left = APPEARANCE_WALK_MAX,
                             .cb = cb,
                             .data = data};
         const struct view_range range = {
@@ -94,7 +88,7 @@ int appearances_before(struct views *views, const char *channel, struct appearan
         rc = view_scan_range(txn, range, visit, &walk);
     }
     views_read_end(txn);
-    return rc == WALK_ENDED ? 0 : rc;
+    return rc;
 }
 
 struct search {
@@ -137,7 +131,8 @@ int appearance_of_speaker(struct views *views, const char *channel, uint32_t spe
 
 /* --- The fold --- */
 
-static int end(struct fold_txn *txn, const char *channel, const struct speaker *s, int64_t end_ms)
+static int end_appearance(struct fold_txn *txn, const char *channel, const struct speaker *s,
+                          int64_t end_ms)
 {
     const struct table_key *key = KEY(stage_appearances, channel, s->on_air_ms, s->id, s->user);
     Weir__StoredAppearance *m = NULL;
@@ -162,6 +157,23 @@ static void add_channel(Weir__StoredAppearance *m, const char *name)
     }
 }
 
+static int delete_if_surplus(void *n_newer, const struct stored_key *kv)
+{
+    const Weir__StoredAppearance *m = NULL;
+    if (++*(unsigned *)n_newer <= APPEARANCES_MAX) {
+        return 0;
+    }
+    int rc = stored_message(kv, &m);
+    return rc == 0 && m->end_ms != 0 ? view_delete(kv->txn, kv->parts) : rc;
+}
+
+static int delete_surplus(struct fold_txn *txn, const char *channel)
+{
+    const struct view_range all = {.prefix = KEY(stage_appearances, channel), .reverse = true};
+    unsigned n_newer = 0;
+    return view_scan_range(txn, all, delete_if_surplus, &n_newer);
+}
+
 /* Begins it, or adds the channels that have begun to broadcast the stage. */
 static int update(struct fold_txn *txn, const struct stage *stage, const struct speaker *s)
 {
@@ -184,10 +196,12 @@ static int update(struct fold_txn *txn, const struct stage *stage, const struct 
     for (unsigned i = 1; i < n_names; i++) {
         add_channel(&m, names[i]);
     }
-    if (old->name[0] != '\0' && old->end_ms == 0 && old->n_channels == m.n_channels) {
+    const bool is_new = old->name[0] == '\0';
+    if (!is_new && old->end_ms == 0 && old->n_channels == m.n_channels) {
         return 0;
     }
-    return view_put(txn, key, &m.base);
+    rc = view_put(txn, key, &m.base);
+    return rc == 0 && is_new ? delete_surplus(txn, stage->channel) : rc;
 }
 
 int appearances_store(struct fold_txn *txn, const struct stage *before, const struct stage *after,
@@ -198,7 +212,7 @@ int appearances_store(struct fold_txn *txn, const struct stage *before, const st
         const struct speaker *old = &before->speakers[i];
         const struct speaker *s = stage_speaker(after, old->id);
         if (old->state == SPEAKER_ON_AIR && (s == NULL || s->state != SPEAKER_ON_AIR)) {
-            rc = end(txn, before->channel, old, MIN(now_ms, before->closes_ms));
+            rc = end_appearance(txn, before->channel, old, MIN(now_ms, before->closes_ms));
         }
     }
     for (unsigned i = 0; rc == 0 && i < after->n_speakers; i++) {

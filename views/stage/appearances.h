@@ -7,6 +7,7 @@
 
 #define APPEARANCE_AGE_MS           (365 * 86400000LL)
 #define APPEARANCE_ANONYMOUS_AGE_MS (90 * 86400000LL) /* such a speaker can't delete an account */
+#define APPEARANCES_MAX             1000 /* of a channel; older ones stay only while they last */
 #define APPEARANCE_CHANNELS_MAX     12
 
 struct appearance_key {
@@ -23,9 +24,7 @@ struct appearance {
     char channels[APPEARANCE_CHANNELS_MAX][NAME_LEN_MAX + 1];
 };
 
-/* Those before this key, newest first, and at most APPEARANCE_WALK_MAX. A non-zero result of cb
- * ends the walk and is returned. */
-#define APPEARANCE_WALK_MAX 1000
+/* Those before this key, newest first. A non-zero result of cb ends the walk and is returned. */
 typedef int (*appearance_cb)(void *data, const struct appearance *appearance);
 int appearances_before(struct views *views, const char *channel, struct appearance_key key,
                        int64_t now_ms, appearance_cb cb, void *data);

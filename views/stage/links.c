@@ -101,7 +101,8 @@ static bool has_room(const struct stage *stage, const struct stage_link *link, c
             n_of_link += s->link == link->id;
         }
     }
-    return n_waiting < STAGE_WAITING_MAX && n_of_link < STAGE_LINK_WAITING_MAX;
+    const unsigned n_reserved = link->user[0] != '\0' ? 0 : STAGE_PERSONAL_PLACES;
+    return n_waiting + n_reserved < STAGE_WAITING_MAX && n_of_link < STAGE_LINK_WAITING_MAX;
 }
 
 enum verdict stage_judge_join(const struct stage *stage, const struct stage_link *link,

@@ -10,6 +10,7 @@
 #define STAGE_LINKS_MAX         20 /* valid ones of a channel */
 #define STAGE_LINK_VALID_S_MAX  (30 * 86400)
 #define STAGE_LINK_WAITING_MAX  8
+#define STAGE_PERSONAL_PLACES   4   /* of STAGE_WAITING_MAX, only for links with a user */
 #define STAGE_LINK_JOINS_MAX    500 /* in its life */
 #define STAGE_LINK_PERIOD_MS    600000
 #define STAGE_LINK_PERIOD_JOINS 20

@@ -143,7 +143,9 @@ static void offer_to(const struct offer *o, const char *recipient)
 {
     const struct problem_notice *n = o->notice;
     struct problem_notices *all = o->all;
-    struct sending *s = all->n_sending < SENDING_MAX ? calloc(1, sizeof(*s)) : NULL;
+    /* Users can cause notices with an occasion, which must leave room for the warnings. */
+    const unsigned max = n->occasion != NULL ? SENDING_MAX / 2 : SENDING_MAX;
+    struct sending *s = all->n_sending < max ? calloc(1, sizeof(*s)) : NULL;
     if (s == NULL) {
         return;
     }

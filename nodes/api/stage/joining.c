@@ -76,7 +76,7 @@ static void post_invitation(struct api_request *req)
 
 /* --- Who asks --- */
 
-/* A cookie of an ended log-in must not keep its browser from joining without an account. */
+/* With the cookie of an ended log-in, the request goes on as that of a visitor. */
 static void refuse_unless_stale(struct api_request *req, const struct pass *credential,
                                 const char *user)
 {
@@ -113,6 +113,10 @@ static bool identify(struct api_request *req)
     }
     if (!token_has_scope(&identity, TOKEN_ACCOUNT)) {
         api_error(req, 403, "forbidden", "this token lacks the scope 'account'");
+        return false;
+    }
+    if (pass_is_limited(credential)) { /* the speaker's key would outlast it */
+        api_error(req, 403, PASS_REFUSAL_CODE, PASS_REFUSAL_TEXT);
         return false;
     }
     memcpy(req->who.user, identity.user.name, sizeof(req->who.user));
@@ -212,9 +216,10 @@ static void post_speaker(struct api_request *req)
     struct stage_link link;
     char name[SHOWN_NAME_BYTES_MAX + 1] = "";
     char key[STAGE_KEY_SIZE] = "";
+    /* The client counts before the gate, so that it can't try out the filters without a limit. */
     if (!read_name(req, name) || !require_link(req, &link) || !identify(req) ||
-        !pass_gate(req, name) || !may_join(req, &link) || !await_turn(req, link.id) ||
-        !may_join(req, &link) || !api_limit_client(req, LIMIT_STAGE_JOINS_OF_CLIENT)) {
+        !may_join(req, &link) || !api_limit_client(req, LIMIT_STAGE_JOINS_OF_CLIENT) ||
+        !pass_gate(req, name) || !await_turn(req, link.id) || !may_join(req, &link)) {
         return;
     }
     Weir__StageJoin m = WEIR__STAGE_JOIN__INIT;

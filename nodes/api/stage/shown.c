@@ -8,21 +8,42 @@
 #include "nodes/site/audience/standing.h"
 #include "views/recording/recording.h"
 
-#define SHOWN_MAX 100 /* appearances of one broadcast; the newest ones count */
+#define SHOWN_MAX 100 /* speakers of one broadcast; the newest ones count */
+/* Appearances are ordered by their start. One that lasts longer than this may be missed. */
+#define ON_AIR_MAX_MS 86400000
+
+enum { WALK_IS_FULL = 1, WALK_IS_OVER };
 
 struct shown {
     int64_t from_ms;
-    unsigned n;
+    struct appearance_key last; /* that the walk has read */
+    unsigned n;                 /* each is the newest one that shows its speaker */
+    unsigned n_unchecked;       /* they follow those */
     struct appearance appearances[SHOWN_MAX];
 };
+
+/* NULL: the broadcast does not show that speaker. */
+static const struct appearance *newest_of(const struct shown *shown, uint32_t speaker)
+{
+    for (unsigned i = 0; i < shown->n; i++) {
+        if (shown->appearances[i].key.speaker == speaker) {
+            return &shown->appearances[i];
+        }
+    }
+    return NULL;
+}
 
 static int note_overlap(void *data, const struct appearance *a)
 {
     struct shown *shown = data;
-    if (a->end_ms == 0 || a->end_ms > shown->from_ms) {
-        shown->appearances[shown->n++] = *a;
+    shown->last = a->key;
+    if (a->end_ms != 0 && a->end_ms <= shown->from_ms) {
+        return a->end_ms < shown->from_ms - ON_AIR_MAX_MS ? WALK_IS_OVER : 0;
     }
-    return shown->n == SHOWN_MAX;
+    if (newest_of(shown, a->key.speaker) == NULL) {
+        shown->appearances[shown->n + shown->n_unchecked++] = *a;
+    }
+    return shown->n + shown->n_unchecked == SHOWN_MAX ? WALK_IS_FULL : 0;
 }
 
 /* A speaker who was cut out is no longer named. */
@@ -45,15 +66,28 @@ static bool is_shown(struct recording *r, const struct appearance *a)
 static int keep_shown(struct api_request *req, uint64_t broadcast, struct shown *shown)
 {
     struct recording r;
-    unsigned n_kept = 0;
+    const unsigned end = shown->n + shown->n_unchecked;
     int rc = recording_open_listed(req->views, req->name, broadcast, &r);
-    for (unsigned i = 0; rc == 0 && i < shown->n; i++) {
-        if (is_shown(&r, &shown->appearances[i])) {
-            shown->appearances[n_kept++] = shown->appearances[i];
+    for (unsigned i = shown->n; rc == 0 && i < end; i++) {
+        const struct appearance a = shown->appearances[i];
+        if (newest_of(shown, a.key.speaker) == NULL && is_shown(&r, &a)) {
+            shown->appearances[shown->n++] = a;
         }
     }
     recording_close(&r);
-    shown->n = n_kept;
+    shown->n_unchecked = 0;
+    return rc;
+}
+
+static int gather(struct api_request *req, uint64_t broadcast, struct shown *shown)
+{
+    int walked = WALK_IS_FULL;
+    int rc = 0;
+    while (rc == 0 && walked == WALK_IS_FULL && shown->n < SHOWN_MAX) {
+        walked = appearances_before(req->views, req->name, shown->last, api_now_ms(req),
+                                    note_overlap, shown);
+        rc = walked < 0 ? walked : keep_shown(req, broadcast, shown);
+    }
     return rc;
 }
 
@@ -70,25 +104,11 @@ static const struct shown *find_shown(struct api_request *req, uint64_t broadcas
         return shown;
     }
     const uint64_t began_ns = env_now_ns(req->node->env);
-    const struct appearance_key end = {.start_ms = b.ended_ms != 0 ? b.ended_ms : INT64_MAX};
+    shown->last.start_ms = b.ended_ms != 0 ? b.ended_ms : INT64_MAX;
     shown->from_ms = b.started_ms;
-    int rc = appearances_before(req->views, req->name, end, api_now_ms(req), note_overlap, shown);
-    if (rc >= 0) {
-        rc = keep_shown(req, broadcast, shown);
-    }
+    int rc = gather(req, broadcast, shown);
     api_charge(req, began_ns);
     return api_check(req, rc, "broadcast") ? shown : NULL;
-}
-
-/* NULL: the broadcast does not show that speaker. */
-static const struct appearance *newest_of(const struct shown *shown, uint32_t speaker)
-{
-    for (unsigned i = 0; i < shown->n; i++) {
-        if (shown->appearances[i].key.speaker == speaker) {
-            return &shown->appearances[i];
-        }
-    }
-    return NULL;
 }
 
 /* --- For reports --- */
@@ -102,7 +122,8 @@ static bool is_moderator(const struct api_request *req)
     return role >= ACCOUNT_MODERATOR || req->who.role >= ACCOUNT_STAFF;
 }
 
-static bool find_for_moderator(struct api_request *req, uint32_t id, struct appearance *ret)
+static bool find_for_moderator(struct api_request *req, uint32_t id,
+                               struct appearance *ret_appearance)
 {
     const struct stage *stage = stage_of_request(req);
     if (stage == NULL) {
@@ -111,11 +132,12 @@ static bool find_for_moderator(struct api_request *req, uint32_t id, struct appe
     const struct speaker *speaker = stage_speaker(stage, id);
     if (speaker == NULL) {
         return api_check(
-            req, appearance_of_speaker(req->views, req->name, id, api_now_ms(req), ret), "speaker");
+            req, appearance_of_speaker(req->views, req->name, id, api_now_ms(req), ret_appearance),
+            "speaker");
     }
-    *ret = (struct appearance){.key.speaker = id};
-    memcpy(ret->name, speaker->name, sizeof(ret->name));
-    memcpy(ret->user, speaker->user, sizeof(ret->user));
+    *ret_appearance = (struct appearance){.key.speaker = id};
+    memcpy(ret_appearance->name, speaker->name, sizeof(ret_appearance->name));
+    memcpy(ret_appearance->user, speaker->user, sizeof(ret_appearance->user));
     return true;
 }
 
@@ -158,7 +180,7 @@ static void get_speakers(struct api_request *req)
         const struct appearance *a = &shown->appearances[i];
         const bool is_hidden =
             a->user[0] != '\0' && accounts_hides_author(req->views, a->user, a->key.start_ms);
-        if (!is_hidden && newest_of(shown, a->key.speaker) == a) {
+        if (!is_hidden) {
             speakers = json_with_element(
                 speakers, JSON_OBJECT(JSON_INT("id", a->key.speaker), JSON_TEXT("name", a->name)));
         }

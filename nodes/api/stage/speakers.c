@@ -20,11 +20,13 @@ static void reply_speaker(struct api_request *req)
     }
 }
 
-/* The staff's log has only those who act without a role in the channel. */
+/* The change is made, so a failure here is only logged. The staff's log has only those who act
+ * without a role in the channel. */
 static bool note_action(struct api_request *req, const char *action, const struct speaker *speaker)
 {
     char staff_action[32];
     (void)snprintf(staff_action, sizeof(staff_action), "%.16s_speaker", action);
+    req->tolerant = true;
     stage_log_start(req, action, speaker->id, speaker->user);
     return staff_record(req, staff_action, speaker->user, req->name, req->id);
 }

@@ -66,7 +66,11 @@ static bool give_place_back(struct api_request *req)
 static bool close_stage(struct api_request *req)
 {
     const Weir__StageClose m = WEIR__STAGE_CLOSE__INIT;
-    return stage_submit(req, "stage", &m.base, 0) && give_place_back(req);
+    if (!stage_submit(req, "stage", &m.base, 0)) {
+        return false;
+    }
+    req->tolerant = true; /* the place also ends by itself */
+    return give_place_back(req);
 }
 
 static void refuse_featured(struct api_request *req)
@@ -104,11 +108,15 @@ static void patch_stage(struct api_request *req)
     if (api_has(req, "featured")) {
         m.featured = 1 + api_number(req, "featured", STAGE_HOST);
     }
+    const bool closes = api_has(req, "open") && !m.opens;
+    if (closes && (m.layout != 0 || m.featured != 0)) {
+        API_MALFORMED(req, "open", "a request that closes the stage can't change its layout");
+    }
     const struct stage *stage = stage_of_request(req);
     if (stage == NULL) {
         return;
     }
-    if (api_has(req, "open") && !m.opens) {
+    if (closes) {
         (void)close_stage(req);
     } else if (m.opens || m.layout != 0 || m.featured != 0) {
         (void)set_stage(req, stage, &m);

@@ -275,6 +275,11 @@ static bool is_behind(struct stage_room *room)
     return now_ns - room->confirmed_ns > timing_ns(TIMING_STAGE_BEHIND);
 }
 
+static bool is_connected(const void *roster, uint32_t id)
+{
+    return roster_person(roster, id) != NULL;
+}
+
 /* Why the room must close, or NULL. */
 static const char *refresh(struct stage_room *room)
 {
@@ -288,6 +293,7 @@ static const char *refresh(struct stage_room *room)
     follow(room, &stage);
     stage_upkeep_run(&room->upkeep, room->node, &stage,
                      roster_person(&room->roster, STAGE_HOST) != NULL);
+    stage_upkeep_remove_absent(&room->upkeep, room->node, &stage, is_connected, &room->roster);
     return list_empty(&room->roster.members) ? "empty" : NULL;
 }
 

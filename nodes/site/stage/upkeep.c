@@ -8,6 +8,15 @@
 #define RENEWAL_MS (STAGE_IDLE_MS / 6)
 #define RETRY_NS   UINT64_C(2000000000) /* by then, a record is folded or lost */
 
+static void remove_speaker(const struct node *node, const struct stage *stage,
+                           const struct speaker *speaker)
+{
+    Weir__SpeakerRemove m = WEIR__SPEAKER_REMOVE__INIT;
+    m.speaker = speaker->id;
+    m.nonce = speaker->nonce;
+    node_submit_detached(node, VIEW_LIFECYCLE, stage->channel, &m.base);
+}
+
 /* These three return true if they have written a record. */
 static bool renew_if_due(const struct node *node, const struct stage *stage)
 {
@@ -30,10 +39,7 @@ static bool remove_if_barred(const struct node *node, const struct stage *stage,
     if (stage_right_check(node, stage->channel, speaker->user) != WEIR_EAUTH) {
         return false;
     }
-    Weir__SpeakerRemove m = WEIR__SPEAKER_REMOVE__INIT;
-    m.speaker = speaker->id;
-    m.nonce = speaker->nonce;
-    node_submit_detached(node, VIEW_LIFECYCLE, stage->channel, &m.base);
+    remove_speaker(node, stage, speaker);
     return true;
 }
 
@@ -67,5 +73,37 @@ void stage_upkeep_run(struct stage_upkeep *upkeep, const struct node *node,
     }
     if (has_written) {
         upkeep->next_ns = now_ns + RETRY_NS;
+    }
+}
+
+static uint64_t absent_since(const struct stage_upkeep *upkeep, uint32_t id, uint64_t now_ns)
+{
+    for (unsigned i = 0; i < upkeep->n_absent; i++) {
+        if (upkeep->absent[i].id == id) {
+            return upkeep->absent[i].since_ns;
+        }
+    }
+    return now_ns;
+}
+
+void stage_upkeep_remove_absent(struct stage_upkeep *upkeep, const struct node *node,
+                                const struct stage *stage,
+                                bool (*is_connected)(const void *data, uint32_t id),
+                                const void *data)
+{
+    const uint64_t now_ns = env_now_ns(node->env);
+    const struct stage_upkeep before = *upkeep;
+    upkeep->n_absent = 0;
+    for (unsigned i = 0; i < stage->n_speakers; i++) {
+        const struct speaker *speaker = &stage->speakers[i];
+        if (speaker->state != SPEAKER_WAITING || is_connected(data, speaker->id)) {
+            continue;
+        }
+        uint64_t since_ns = absent_since(&before, speaker->id, now_ns);
+        if (now_ns - since_ns >= STAGE_ABSENCE_MS * UINT64_C(1000000)) {
+            remove_speaker(node, stage, speaker);
+            since_ns = now_ns;
+        }
+        upkeep->absent[upkeep->n_absent++] = (struct stage_absence){speaker->id, since_ns};
     }
 }

@@ -100,6 +100,7 @@ test('of five parallel admissions, three get a seat', async () => {
   for (let i = 0; i < 2; i++) await visitor.must('POST', `${path}/leave`, { key });
   assert.equal((await change(waiting.id, { state: 'on_air' })).seat, 2);
 
+  assert.equal((await host.ask('PATCH', path, { open: false, layout: 'grid' })).field, 'open');
   const closed = await host.must('PATCH', path, { open: false });
   assert.deepEqual([closed.open, closed.featured, closed.speakers], [false, 0, []]);
   assert.equal(outcome(await ask(visitor)), '409 stage_closed');
@@ -147,11 +148,15 @@ test('a leaked link fills only its own places, and a flood leaves few records', 
     const replicas = JSON.parse(await cluster.cli('log', 'describe', 'lifecycle', '--json'));
     return replicas.filter(({ leading }) => leading).reduce((sum, r) => sum + r.end_offset, 0);
   };
+  const flood = async (length) => {
+    const answers = await Promise.all(Array.from({ length }, () => ask(visitor, 'Troll')));
+    return answers.filter(({ status }) => status === 201).length;
+  };
+  assert.equal(await flood(12), 8);
   const start = await logged();
-  const answers = await Promise.all(Array.from({ length: 120 }, () => ask(visitor, 'Troll')));
-  assert.equal(answers.filter(({ status }) => status === 201).length, 8);
+  assert.equal(await flood(120), 0);
   const grown = (await logged()) - start;
-  assert.ok(grown >= 8 && grown < 60, `${grown} records`);
+  assert.ok(grown < 60, `${grown} records`); // the nodes' own tasks also write some
   assert.equal(outcome(await ask(visitor)), '409 waiting_max');
 
   assert.equal(outcome(await ask(visitor, 'Friend', await newLink())), 201);
@@ -161,17 +166,19 @@ test('a leaked link fills only its own places, and a flood leaves few records', 
   assert.equal((await host.must('GET', `${path}/links`)).links.length, 1);
 });
 
-test('one network address can ask only so often, whatever its link', async () => {
-  const { path, link, newLink } = await openStage('crowd');
+test('one network address can ask only so often, whatever its link or name', async (t) => {
+  const { host, path, link, newLink } = await openStage('crowd');
   const links = [link, await newLink(), await newLink()];
-  const ask = async (i, address) => {
-    const body = JSON.stringify({ link: links[i % links.length].key, name: 'Guest' });
+  const ask = async (i, address, name = 'Guest') => {
+    const body = JSON.stringify({ link: links[i % links.length].key, name });
     const options = { localAddress: PROXY_ADDRESS, method: 'POST' };
     const sent = request(`${cluster.nodes[i % 3].inner}${path}/speakers`, options);
     const [answer] = await once(sent.setHeader('x-forwarded-for', address).end(body), 'response');
     return answer.resume().statusCode;
   };
-  for (let i = 0; i < 15; i++) assert.equal(await ask(i, '192.0.2.1'), 201);
+  await (await host.chat(t, 'crowd')).must('filter', { pattern: 'scam', action: 'block' });
+  for (let i = 0; i < 10; i++) assert.equal(await ask(i, '192.0.2.1'), 201);
+  for (let i = 0; i < 5; i++) assert.equal(await ask(i, '192.0.2.1', 'Scam'), 403);
   assert.equal(await ask(0, '192.0.2.1'), 429);
   assert.equal(await ask(0, '192.0.2.2'), 201);
 });
@@ -289,10 +296,16 @@ test('an invited chatter is told in the chat, by push and by mail', async (t) =>
     [second.id, first.id],
   );
   assert.deepEqual(await ownLinks(bystander), []);
+  await chats[0].must('send', { text: 'Thanks' });
+  await chats[1].sees('message', { text: 'Thanks' });
   assert.ok(chats[1].received.every(({ type }) => type !== 'invited'));
   for (const person of [visitor, bystander]) {
     assert.equal(outcome(await ask(person, 'Ivy', first)), '403 wrong_user');
   }
+  const byPass = { authorization: `Bearer ${(await ivy.must('POST', '/api/me/pass')).pass}` };
+  const body = { link: first.key, name: 'Ivy' };
+  const refused = await visitor.ask('POST', `${path}/speakers`, body, byPass);
+  assert.equal(outcome(refused), '403 cookie_required');
   assert.equal(outcome(await ask(ivy, 'Ivy', first)), 201);
 
   const invite = (name) => host.ask('POST', `${path}/links`, { user: name });
@@ -353,7 +366,10 @@ test('an appearance can be reported, exported and cut', async (t) => {
   await playFor(1000);
   await change(id, { state: 'backstage' });
   await playFor(6000);
-  await admit(visitor, 'Late');
+  const busy = await admit(visitor, 'Late');
+  for (let i = 0; i < 101; i++) {
+    for (const state of ['backstage', 'on_air']) await change(busy.id, { state });
+  }
   await playFor(1000);
   await encoder.stop();
   await until('its end', async () => !(await host.must('GET', video)).live);
@@ -384,9 +400,9 @@ test('an appearance can be reported, exported and cut', async (t) => {
 
   const page = await host.must('GET', `${path}/appearances?limit=1&broadcast=${broadcast}`);
   assert.deepEqual([page.appearances[0].name, page.appearances[0].end_ms], ['Late', null]);
-  const rest = await host.must('GET', `${path}/appearances?after=${page.next}`);
-  const [{ parts }] = rest.appearances;
-  assert.deepEqual([rest.appearances.length, parts.length], [1, 1]);
+  const rest = await host.must('GET', `${path}/appearances?limit=200&after=${page.next}`);
+  const { name, parts } = rest.appearances.at(-1);
+  assert.deepEqual([name, parts.length], ['Mystery', 1]);
   assert.ok(parts[0].from_ms >= 2000 && parts[0].to_ms < (await length()), JSON.stringify(parts));
   const other = await host.must('GET', `${path}/appearances?broadcast=${'1'.repeat(16)}`);
   assert.deepEqual(other.appearances, []);

@@ -244,6 +244,28 @@ static void upkeep__keeps_a_broadcast_whose_channel_it_does_not_know_yet(void **
     assert_int_equal(n_written, 1);
 }
 
+static bool is_only_one_connected(const void *connected, uint32_t id)
+{
+    return id == *(const uint32_t *)connected;
+}
+
+static void upkeep__removes_those_who_wait_without_a_page(void **state)
+{
+    struct stage_upkeep upkeep = {0};
+    (void)state;
+    const uint32_t present = join(1, "");
+    const uint32_t absent = join(1, "");
+    assert_int_equal(set_state(join(1, ""), SPEAKER_BACKSTAGE), VERDICT_OK);
+    for (unsigned half = 0; half <= 2; half++) {
+        const struct stage stage = *stage_now();
+        assert_int_equal(stage.n_speakers, 3);
+        stage_upkeep_remove_absent(&upkeep, &node, &stage, is_only_one_connected, &present);
+        feed.now_ms += STAGE_ABSENCE_MS / 2;
+    }
+    assert_int_equal(stage_now()->n_speakers, 2);
+    assert_null(stage_speaker(stage_now(), absent));
+}
+
 #define WITH_STAGE(name) cmocka_unit_test_setup_teardown(name, set_up, stage_tear_down)
 
 int main(void)
@@ -256,6 +278,7 @@ int main(void)
         WITH_STAGE(upkeep__keeps_a_stage_and_its_place_only_for_its_host),
         WITH_STAGE(upkeep__ends_a_barred_broadcast_and_frees_a_barred_speakers_seat),
         WITH_STAGE(upkeep__keeps_a_broadcast_whose_channel_it_does_not_know_yet),
+        WITH_STAGE(upkeep__removes_those_who_wait_without_a_page),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

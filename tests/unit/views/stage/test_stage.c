@@ -244,11 +244,17 @@ static void waiting_people__have_a_limit_for_all_links(void **state)
     for (uint64_t link = 2; link <= 5; link++) {
         assert_int_equal(create_link(link, ""), VERDICT_OK);
     }
-    for (uint64_t i = 0; i < STAGE_WAITING_MAX; i++) {
+    for (uint64_t i = 0; i < STAGE_WAITING_MAX - STAGE_PERSONAL_PLACES; i++) {
         (void)join(2 + (i % 4), i == 0 ? "noor" : "");
     }
     assert_int_equal(try_join(1, ""), VERDICT_LIMIT);
     assert_int_equal(try_join(1, "noor"), VERDICT_OK);
+    for (unsigned i = 0; i <= STAGE_PERSONAL_PLACES; i++) {
+        const char user[] = {'a', 'n', (char)('a' + i), '\0'};
+        assert_int_equal(create_link(10 + i, user), VERDICT_OK);
+        assert_int_equal(try_join(10 + i, user),
+                         i < STAGE_PERSONAL_PLACES ? VERDICT_OK : VERDICT_LIMIT);
+    }
     assert_int_equal(stage_now()->n_speakers, STAGE_SPEAKERS_MAX);
 }
 
@@ -373,6 +379,25 @@ static void appearances__end_sooner_without_an_account(void **state)
     assert_int_equal(count(&stage_appearances), 0);
 }
 
+static void appearances__beyond_the_limit_replace_the_oldest_that_have_ended(void **state)
+{
+    struct appearance a;
+    (void)state;
+    const uint32_t lasting = join_on_air("");
+    const uint32_t first = join_on_air("");
+    const uint32_t busy = join(1, "");
+    assert_int_equal(remove_speaker(first), VERDICT_OK);
+    for (unsigned i = 0; i < APPEARANCES_MAX + 10; i++) {
+        feed.now_ms++;
+        assert_int_equal(set_state(busy, SPEAKER_ON_AIR), VERDICT_OK);
+        assert_int_equal(set_state(busy, SPEAKER_BACKSTAGE), VERDICT_OK);
+    }
+    assert_int_equal(count(&stage_appearances), APPEARANCES_MAX + 1);
+    assert_int_equal(appearance_of_speaker(feed.views, CHANNEL, lasting, feed.now_ms, &a), 0);
+    assert_int_equal(appearance_of_speaker(feed.views, CHANNEL, first, feed.now_ms, &a),
+                     WEIR_ENOTFOUND);
+}
+
 static int refuse_entry(void *data, const struct indexed_entry *entry)
 {
     (void)data;
@@ -427,6 +452,7 @@ int main(void)
         WITH_STAGE(abandoned_stage__closes_with_or_without_a_record),
         WITH_STAGE(appearances__are_the_times_on_air_newest_first),
         WITH_STAGE(appearances__end_sooner_without_an_account),
+        WITH_STAGE(appearances__beyond_the_limit_replace_the_oldest_that_have_ended),
         WITH_STAGE(erasure__takes_a_user_off_the_stage_and_a_channels_stage_away),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
