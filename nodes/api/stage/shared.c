@@ -42,7 +42,10 @@ const struct speaker *stage_speaker_of_path(struct api_request *req, const struc
     }
     const struct speaker *speaker =
         api_number_parse(req->id, UINT32_MAX, &id) ? stage_speaker(stage, (uint32_t)id) : NULL;
-    return api_check(req, speaker != NULL ? 0 : WEIR_ENOTFOUND, "speaker") ? speaker : NULL;
+    if (speaker == NULL) {
+        (void)api_check(req, WEIR_ENOTFOUND, "speaker");
+    }
+    return speaker;
 }
 
 bool stage_is_barred(const struct api_request *req, const struct speaker *speaker)

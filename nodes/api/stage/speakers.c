@@ -111,7 +111,11 @@ static const struct speaker *find_self(struct api_request *req)
     }
     const bool is_self = speaker->user[0] != '\0' && strcmp(speaker->user, req->who.user) == 0 &&
                          !stage_is_barred(req, speaker);
-    return api_check(req, is_self ? 0 : WEIR_ENOTFOUND, "speaker") ? speaker : NULL;
+    if (!is_self) {
+        (void)api_check(req, WEIR_ENOTFOUND, "speaker");
+        return NULL;
+    }
+    return speaker;
 }
 
 static void submit_broadcast(struct api_request *req, const struct speaker *speaker,
