@@ -224,7 +224,7 @@ test('a speaker whose camera is blocked talks, and keeps place and mute in a rel
   await stage.says(other, 'Welcome back');
   await stage.button(other, 'Continue here').click();
   await stage.says(other, 'You are backstage');
-  await stage.button(other, 'Microphone only').waitFor();
+  await other.getByText('Turn on your microphone first.').waitFor();
   await stage.says(page, 'The talk continues in another tab or browser.');
   await stage.button(page, 'Continue here').click();
   await stage.says(page, 'You are backstage');

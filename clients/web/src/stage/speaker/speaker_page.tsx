@@ -83,6 +83,7 @@ function JoinForm({ visit, link }: Props) {
         dir="auto"
         autocomplete="nickname"
         maxLength={NAME_LENGTH_MAX}
+        pattern=".*\S.*"
         defaultValue={me.value?.display_name}
         required
       />
@@ -118,6 +119,7 @@ function InTalk({ visit, talk }: { visit: Visit; talk: Talk }) {
   const self = talk.self.value;
   return (
     <>
+      {self && !capture.value && <Warning role="status">{t.stageNeedsMicrophone}</Warning>}
       {self?.muted && <Warning role="alert">{t.stageYouAreMuted}</Warning>}
       <TalkNotes talk={talk} />
       <button type="button" class="btn line danger" onClick={() => void visit.leave()}>
@@ -137,7 +139,8 @@ interface View {
 }
 
 function meaningOf({ state, muted }: Person, mixes: boolean): string {
-  const meaning = muted ? undefined : t.stageMeanings[state];
+  const isHeard = !muted && Boolean(capture.value?.streams.value.microphone);
+  const meaning = state === 'on_air' && !isHeard ? undefined : t.stageMeanings[state];
   return [meaning, mixes && t.stageOwnViewers].filter(Boolean).join(' ');
 }
 
