@@ -19,6 +19,7 @@ const COLOUR_DISTANCE_MAX = 120;
 const VISIBLE_PIXELS = 10;
 /** While a scene lasts, the broadcaster sends the next of these tones. */
 const MARKS_HZ = [400, 500, 600, 700, 800, 900];
+const SCENE_MIN_S = 2;
 
 /** Runs in the page. It replaces the camera, and with `hz` the microphone. */
 export function fakeDevices({ hz, colour }) {
@@ -104,7 +105,13 @@ export class Scenes {
     const hz = MARKS_HZ[this.#scenes.length];
     this.#scenes.push({ title, hz, heard, seen, large });
     await this.#setTone(hz);
+    // A node that catches up stores segments in a burst, so the page's own clock counts too.
+    const startS = await this.page.evaluate(() => window.tone.context.currentTime);
     await storesMore(this.node, this.channel, 2);
+    await this.page.waitForFunction(
+      (endS) => window.tone.context.currentTime >= endS,
+      startS + SCENE_MIN_S,
+    );
     await this.#setTone(PEOPLE[this.own].hz);
   }
 
