@@ -40,7 +40,7 @@ static bool is_of_web(uint16_t port)
     return port == HTTP_PORT || port == HTTPS_PORT;
 }
 
-/* A router or a container may publish the listener under another number, which browsers then get. */
+/* A router or a container may publish the listener under another number, which browsers get. */
 static bool is_published_as_other_port(const struct config *config)
 {
     const struct config_node *self = config_self(config);

@@ -5,7 +5,7 @@
 #include "config/config.h"
 
 /* With `auto`, Weir leaves alone a port that it or a web server may open later: the first to start
- * would win. Returns the reason as the rest of "the port ...", or NULL if the node tries the port. */
+ * would win. Returns the reason as the rest of "the port ...", or NULL if the node tries it. */
 const char *config_whip_tcp_obstacle(const struct config *config);
 /* The same for the WHIP port of any node's line, whose own options are unknown. */
 const char *config_whip_tcp_obstacle_of(const struct config *config,

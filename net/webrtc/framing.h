@@ -19,7 +19,7 @@ struct deframer {
  * ones. 0: the input has ended. WEIR_ETOOBIG: a length exceeds DATAGRAM_MAX; the stream is lost. */
 int deframer_next(struct deframer *d, struct cursor *input);
 
-/* Frames that wait for one write. The first bytes may be the rest of a frame that is partly sent. */
+/* Frames that wait for one write. The first bytes may be the rest of a partly sent frame. */
 struct frame_queue {
     struct bytes bytes;
     size_t rest_len;

@@ -13,8 +13,8 @@ struct ice_port {
 /* Copies. A failure counts as a loss on the way. */
 void ice_port_send(struct ice_port *port, const struct datagram_path *path, const void *data,
                    size_t len);
-/* For a path whose peer is authentic: its connection, if it has one, ends at that time. False: it has
- * ended already. */
+/* For a path whose peer is authentic: its connection, if it has one, ends at that time. False: it
+ * has ended already. */
 bool ice_port_keep(struct ice_port *port, const struct datagram_path *path, int64_t until_us);
 void ice_port_flush(struct ice_port *port);
 

@@ -28,7 +28,7 @@ size_t stun_respond(const struct stun_message *request, const struct datagram_pa
 
 /* Not pure: the id is unpredictable. False: OpenSSL has no randomness. */
 bool stun_make_id(uint8_t ret_id[STUN_ID_SIZE]);
-/* A request of a controlled agent. Returns its length, which is stun_check_size; 0: out of memory. */
+/* A request of a controlled agent. Returns its length, stun_check_size; 0: out of memory. */
 size_t stun_check(const uint8_t id[STUN_ID_SIZE], const char *username, const char *password,
                   uint8_t ret_request[STUN_CHECK_MAX]);
 size_t stun_check_size(size_t username_len);

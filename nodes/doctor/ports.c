@@ -145,7 +145,7 @@ static void check_free(struct ports *ports)
 
 /* --- Other nodes, and a running one --- */
 
-/* UDP has no connection to try. A reply of the WHIP port says nothing about packets from outside. */
+/* UDP has no connection to try. A reply of the WHIP port says nothing about outside packets. */
 static void connect_all(struct ports *ports)
 {
     struct blocking_probe probes[PORTS_MAX];

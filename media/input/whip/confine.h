@@ -1,4 +1,5 @@
-/* The sandbox of `weir whip`. It can use its UDP socket, and accept TCP connections, but make none. */
+/* The sandbox of `weir whip`. It can use its UDP socket and accept TCP connections, but it can't
+ * open any. */
 #ifndef MEDIA_INPUT_WHIP_CONFINE_H
 #define MEDIA_INPUT_WHIP_CONFINE_H
 

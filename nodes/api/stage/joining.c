@@ -162,8 +162,8 @@ static bool pass_gate(struct api_request *req, const char *name)
 
 /* --- Joining --- */
 
-/* Parallel requests would all pass the checks before the first record is folded. So they take turns,
- * and a flood leaves only a few rejected records. */
+/* Parallel requests would all pass the checks before the first record is folded. So they take
+ * turns, and a flood leaves only a few rejected records. */
 static bool await_turn(struct api_request *req, uint64_t id)
 {
     char subject[32];

@@ -1,5 +1,5 @@
-/* What the handlers of a stage share. They run at a home of the channel NAME. As in request.h, false
- * or NULL says that the request is answered. */
+/* What the handlers of a stage share. They run at a home of the channel NAME. As in request.h,
+ * false or NULL says that the request is answered. */
 #ifndef NODES_API_STAGE_SHARED_H
 #define NODES_API_STAGE_SHARED_H
 

@@ -12,7 +12,7 @@ struct stage_forwarding;
 
 int stage_forwarding_new(struct udp_input *whip, struct stage_forwarding **ret_forwarding,
                          struct error *err);
-/* While the node stops. True: all rooms have heard of that, and look for another node. May be NULL. */
+/* While the node stops. True: all rooms know that, and look for another node. May be NULL. */
 bool stage_forwarding_is_idle(const struct stage_forwarding *f);
 /* Before `whip`. May be NULL. */
 void stage_forwarding_free(struct stage_forwarding *f);

@@ -259,7 +259,10 @@ describe('WHIP', () => {
     assert.doesNotMatch(second.read('weir.conf'), /whip\.public/);
     const findings = (await first.cli(['doctor', 'ports'])).out.replace(/\s+/g, ' ');
     assert.match(findings, /private address 127\.0\.0\.2:7/);
-    assert.match(findings, /from outside can't be tested, so check the firewall for (srt \d+, )?whip \d+/);
+    assert.match(
+      findings,
+      /from outside can't be tested, so check the firewall for (srt \d+, )?whip \d+/,
+    );
   });
 
   it('a node without an address names that of the site, as in a container', async (t) => {
