@@ -19,7 +19,7 @@
 #define STAGE_SPEAKERS_MAX (STAGE_SEATS + STAGE_WAITING_MAX)
 #define STAGE_CHANNELS_MAX (1 + STAGE_SEATS)
 #define STAGE_IDLE_MS      3600000 /* after the last StageSet, the stage closes */
-#define STAGE_WAIT_MS      3600000 /* of a person who is not admitted */
+#define STAGE_WAIT_MS      3600000 /* the longest wait for admission */
 
 #define SPEAKER_NAME_CODEPOINTS_MAX 40
 #define SPEAKER_NAME_MAX            (4 * SPEAKER_NAME_CODEPOINTS_MAX)

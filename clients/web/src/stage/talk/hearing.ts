@@ -15,7 +15,7 @@ export function hears(stage: StageState, id: number): boolean {
   return other.state === 'on_air' || own.id === HOST_ID || own.state === 'backstage';
 }
 
-/** The people in this page's mix, by seat. A co-streamer who is not on air mixes nobody else. */
+/** The people in this page's mix, by seat. A backstage co-streamer mixes only themself. */
 export function mixedPeople(stage: StageState): Person[] {
   const own = personOf(stage, stage.you);
   if (!own) return [];
@@ -23,7 +23,7 @@ export function mixedPeople(stage: StageState): Person[] {
   return stage.people.filter(({ state }) => state === 'on_air').sort((a, b) => a.seat - b.seat);
 }
 
-/** Whether this page plays the audio of someone who is not in its mix. */
+/** Whether this page plays any audio that its mix leaves out. */
 export function hearsUnmixed(stage: StageState): boolean {
   const mixed = mixedPeople(stage);
   return stage.people.some((person) => hears(stage, person.id) && !mixed.includes(person));
