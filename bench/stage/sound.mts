@@ -75,6 +75,7 @@ export class Tape {
 
 export class Sound {
   private readonly server: string;
+  private pid?: number;
 
   private constructor(private readonly dir: string) {
     this.server = `unix:${join(dir, 'socket')}`;
@@ -88,7 +89,7 @@ export class Sound {
       --log-level=error --log-target=file:${join(dir, 'log')}`);
     mkdirSync(dir);
     const env = { PATH: process.env.PATH, HOME: dir, XDG_RUNTIME_DIR: dir };
-    start('pulseaudio', [...options, ...loads], { env, stdio: 'ignore' });
+    sound.pid = start('pulseaudio', [...options, ...loads], { env, stdio: 'ignore' }).pid;
     const sinks = () => String(execFileSync('pactl', ['-s', sound.server, 'list', 'sinks']));
     await until('PulseAudio', () => existsSync(socket) && sinks().includes(`ear${SEATS - 1}`));
     return sound;
@@ -97,6 +98,15 @@ export class Sound {
   /** For the browser of that seat. */
   environment(seat: number) {
     return { PULSE_SERVER: this.server, PULSE_SOURCE: `mouth${seat}`, PULSE_SINK: `ear${seat}` };
+  }
+
+  /** A sound card never waits for a CPU, so the server and its clients get real-time priority. */
+  prioritize(): void {
+    const clients = String(execFileSync('pactl', ['-s', this.server, 'list', 'clients']));
+    const pids = [...clients.matchAll(/process\.id = "(\d+)"/g)].map(([, pid]) => pid);
+    for (const pid of [String(this.pid), ...pids].filter((one) => existsSync(`/proc/${one}`))) {
+      execFileSync('chrt', words(`--all-tasks --rr --pid 9 ${pid}`));
+    }
   }
 
   async record(): Promise<Tape> {

@@ -31,9 +31,22 @@ function printOffsets(name: string, offsets: number[], lengthMs: number): void {
   print(`${name}_missing`, sent - offsets.length, 'flashes');
 }
 
+/** Runs in the page. It stops the media that is not for the mix, which has video at full size. */
+async function sendOnlyToMixer(): Promise<void> {
+  const SMALL_BPS = 150_000;
+  const isSmall = (one: RTCRtpSender) => one.getParameters().encodings[0]?.maxBitrate === SMALL_BPS;
+  const { observed } = window as unknown as { observed: { connections: RTCPeerConnection[] } };
+  for (const senders of observed.connections.map((one) => one.getSenders())) {
+    if (senders.some(isSmall)) await Promise.all(senders.map((one) => one.replaceTrack(null)));
+  }
+}
+
 export function measureSync({ seconds = 1800 }: Settings): Promise<void> {
   return withRig({ people: 4 }, async (rig) => {
     const show = await Show.openFull(rig, { voice: 'flashes', hasNoise: false });
+    // Four browsers with all twelve directions would saturate two cores.
+    for (const { page } of show.people) await page.evaluate(sendOnlyToMixer);
+    rig.sound.prioritize();
     await show.startBroadcast();
     const printLoad = watchLoad('sync');
     await sleep(1000 * seconds);

@@ -52,15 +52,29 @@ test('the lag comes from the newest interval, and is unknown while no video flow
   assert.equal(playoutOf(before, { ...now, video: before.video }), undefined);
 });
 
+/** The blocks of 1000 s at which a StallWatch reports lost time. */
+function reportsOf(offsetAt) {
+  const watch = new StallWatch();
+  const blocks = Array.from({ length: 50_000 }, (_, block) => block);
+  return blocks.filter((block) => watch.see(offsetAt(block)));
+}
+
 test('lost time is reported once, but not drift, bursts or a stall that is caught up', () => {
-  const reports = (offsetAt, burstMs = 0) => {
-    const watch = new StallWatch(burstMs);
-    return Array.from({ length: 50_000 }, (_, block) => watch.see(offsetAt(block))).filter(Boolean);
-  };
-  assert.equal(reports((block) => block * 0.004 + (block % 4) * 20).length, 0);
-  assert.equal(reports((block) => (block < 50 ? 0 : Math.max(0, 600 - block * 10))).length, 0);
-  assert.equal(reports((block) => (block % 15) * 8 + (block % 15 ? 25 : 0), 120).length, 0);
-  assert.equal(reports((block) => (block < 50 ? 0 : 100)).length, 1);
+  assert.equal(reportsOf((block) => block * 0.004 + (block % 4) * 20).length, 0);
+  assert.equal(reportsOf((block) => (block < 50 ? 0 : Math.max(0, 600 - block * 10))).length, 0);
+  assert.equal(reportsOf((block) => (block % 15) * 8 + (block % 15 ? 25 : 0)).length, 0);
+  assert.equal(reportsOf((block) => (block < 50 ? 0 : 100)).length, 1);
+});
+
+test('short stalls add up, even if they are rare', () => {
+  const BLOCKS_PER_MINUTE = 3000;
+  const reports = reportsOf((block) => 11 * Math.floor(block / BLOCKS_PER_MINUTE));
+  const minutes = reports.map((block) => Math.floor(block / BLOCKS_PER_MINUTE));
+  assert.deepEqual(minutes, [2, 4, 6, 8, 10, 12, 14, 16]);
+});
+
+test('a context that stalls all the time is reported only every 4 s', () => {
+  assert.equal(reportsOf((block) => 5 * block).length, 1000 / 4);
 });
 
 /** A feed whose frames show the time at which they were taken. `ageShown` lets 20 ms pass. */

@@ -24,28 +24,34 @@ export function shiftFor({ bufferLagMs, clockLagMs }: Playout, outputLatencyMs: 
   return Math.max(-SHIFT_MAX_MS, Math.min(SHIFT_MAX_MS, agreedMs));
 }
 
-const STALL_MS = 30;
-/** A context that catches up by itself does so within this many blocks. */
-const STALL_BLOCKS = 10;
-/** For each block. It covers the drift of a sound card. */
-const DRIFT_MS = 0.01;
+const LOST_MAX_MS = 20;
+/** A context works in bursts, and catches up after some stalls. Both take fewer blocks. */
+const WINDOW_BLOCKS = 25;
+/** A smaller step from one window to the next is a sound card's drift, which queues nothing. */
+const STEP_MIN_MS = 2;
+/** Each report costs new source nodes, which Chromium keeps for as long as the context runs. */
+const REPORT_PAUSE_WINDOWS = 8;
 
-/** Notices that an AudioContext has lost time for good. */
+/** Adds up the time that an AudioContext has lost for good, also in many short stalls. */
 export class StallWatch {
-  private usualMs = Infinity;
-  private late: number[] = [];
+  private window: number[] = [];
+  private lastOffsetMs = Infinity;
+  private lostMs = 0;
+  private pauseWindows = 0;
 
-  /** The context works in bursts of that length. */
-  constructor(private readonly burstMs: number) {}
-
-  /** Takes each block's arrival time less its context time. True once for each loss. */
+  /** Takes each block's arrival time less its context time. After true, a new sum begins. */
   see(offsetMs: number): boolean {
-    this.usualMs = Math.min(this.usualMs + DRIFT_MS, offsetMs);
-    const isLate = offsetMs - this.usualMs > STALL_MS + this.burstMs;
-    this.late = isLate ? [...this.late, offsetMs] : [];
-    if (this.late.length < STALL_BLOCKS) return false;
-    this.usualMs = Math.min(...this.late);
-    this.late = [];
+    this.window.push(offsetMs);
+    if (this.window.length < WINDOW_BLOCKS) return false;
+    const leastMs = Math.min(...this.window);
+    const stepMs = leastMs - this.lastOffsetMs;
+    this.window = [];
+    this.lastOffsetMs = leastMs;
+    if (Math.abs(stepMs) >= STEP_MIN_MS) this.lostMs = Math.max(0, this.lostMs + stepMs);
+    this.pauseWindows--;
+    if (this.lostMs <= LOST_MAX_MS || this.pauseWindows > 0) return false;
+    this.lostMs = 0;
+    this.pauseWindows = REPORT_PAUSE_WINDOWS;
     return true;
   }
 }

@@ -45,7 +45,7 @@ export class Mixer {
   });
   private readonly clock = new DeviceClock();
   private readonly inputs = new Map<string, Input>();
-  private readonly stalls = new StallWatch(1000 * this.context.baseLatency);
+  private readonly stalls = new StallWatch();
   private blocks = 0;
   private peak = 0;
   /** From the context's time to the time that its blocks get. */
