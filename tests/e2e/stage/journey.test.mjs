@@ -68,13 +68,13 @@ async function joinInFirefox(t, url, name) {
 async function cutAppearance(t, owner, name) {
   const [node] = site.cluster.nodes;
   const [{ broadcast }] = (await node.json('/api/channels/mara/broadcasts')).broadcasts;
+  const { appearances } = await owner.must('GET', '/api/channels/mara/stage/appearances');
+  const [part] = appearances.find((appearance) => appearance.name === name).parts;
   const page = await pageOf(t, site, 'host', { account: owner });
   await page.goto(`${node.http}/mara/vod/${broadcast}`);
   await page.getByRole('button', { name: `Cut a part: ${name},` }).click();
   await stage.button(page, 'Cut it everywhere, now').click();
   await page.getByText('It is cut.').waitFor();
-  const { appearances } = await owner.must('GET', '/api/channels/mara/stage/appearances');
-  const [part] = appearances.find((appearance) => appearance.name === name).parts;
   const { cuts } = await node.json(`/api/channels/mara/broadcasts/${broadcast}/timeline`);
   const covers = (cut) => cut.from_ms <= part.from_ms && cut.to_ms >= part.to_ms;
   assert.ok(cuts.some(covers), JSON.stringify({ part, cuts }));
