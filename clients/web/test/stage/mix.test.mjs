@@ -99,7 +99,7 @@ test("the system's audio counts as a leak while someone backstage is heard", () 
 
 test('after the end, the studio is as before', () => {
   const { talk, capture, show, mixed, stop } = join();
-  const state = () => [!!capture.scene.director, capture.mixer.dropsBacklog, capture.isPrivate];
+  const state = () => [!!capture.scene.director, !!capture.mixer.backlogWatch, capture.isPrivate];
   show(person(1), person(2, 'backstage'));
   assert.deepEqual([...state(), talk.mixes], [true, true, true, true]);
   stop();

@@ -3,9 +3,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { load } from '../load.mjs';
 
+const { BacklogWatch } = await load('studio/capture/backlog_watch');
 const { DeviceClock, timeBeside } = await load('studio/capture/device_clock');
 const { Feed } = await load('studio/capture/feed');
-const { StallWatch, shiftFor } = await load('studio/capture/lip_sync');
+const { shiftFor } = await load('studio/capture/lip_sync');
 const { playoutOf } = await load('stage/talk/playout');
 
 test("a stage's pictures keep the time of the audio while its clock recovers from a stall", () => {
@@ -52,29 +53,36 @@ test('the lag comes from the newest interval, and is unknown while no video flow
   assert.equal(playoutOf(before, { ...now, video: before.video }), undefined);
 });
 
-/** The blocks of 1000 s at which a StallWatch reports lost time. */
-function reportsOf(offsetAt) {
-  const watch = new StallWatch();
-  const blocks = Array.from({ length: 50_000 }, (_, block) => block);
-  return blocks.filter((block) => watch.see(offsetAt(block)));
+const BLOCKS_PER_S = 50;
+
+/** The seconds, of 1000, in which the queues are dropped. By default, the mix is never quiet. */
+function dropsOf(offsetAt, peakAt = () => 0.5) {
+  const watch = new BacklogWatch();
+  const blocks = Array.from({ length: 1000 * BLOCKS_PER_S }, (_, block) => block);
+  const drops = blocks.filter((block) => watch.see(offsetAt(block), peakAt(block)));
+  return drops.map((block) => Math.floor(block / BLOCKS_PER_S));
 }
 
-test('lost time is reported once, but not drift, bursts or a stall that is caught up', () => {
-  assert.equal(reportsOf((block) => block * 0.004 + (block % 4) * 20).length, 0);
-  assert.equal(reportsOf((block) => (block < 50 ? 0 : Math.max(0, 600 - block * 10))).length, 0);
-  assert.equal(reportsOf((block) => (block % 15) * 8 + (block % 15 ? 25 : 0)).length, 0);
-  assert.equal(reportsOf((block) => (block < 50 ? 0 : 100)).length, 1);
+test('lost time causes one drop, but bursts and a stall that is caught up cause none', () => {
+  assert.equal(dropsOf((block) => (block % 4) * 20).length, 0);
+  assert.equal(dropsOf((block) => (block < 50 ? 0 : Math.max(0, 600 - block * 10))).length, 0);
+  assert.equal(dropsOf((block) => (block % 15) * 8 + (block % 15 ? 25 : 0)).length, 0);
+  assert.equal(dropsOf((block) => (block < 50 ? 0 : 100)).length, 1);
 });
 
-test('short stalls add up, even if they are rare', () => {
-  const BLOCKS_PER_MINUTE = 3000;
-  const reports = reportsOf((block) => 11 * Math.floor(block / BLOCKS_PER_MINUTE));
-  const minutes = reports.map((block) => Math.floor(block / BLOCKS_PER_MINUTE));
-  assert.deepEqual(minutes, [2, 4, 6, 8, 10, 12, 14, 16]);
+test('rare short stalls add up, and so does a slow sound card', () => {
+  const stalls = dropsOf((block) => 11 * Math.floor(block / (100 * BLOCKS_PER_S)));
+  assert.deepEqual(stalls, [200, 400, 600, 800]);
+  assert.equal(dropsOf((block) => block * 0.0021).length, 5);
 });
 
-test('a context that stalls all the time is reported only every 4 s', () => {
-  assert.equal(reportsOf((block) => 5 * block).length, 1000 / 4);
+test('a context that stalls all the time causes a drop only every 4 s', () => {
+  assert.equal(dropsOf((block) => 5 * block).length, 1000 / 4);
+});
+
+test('without lost time, the first pause after each minute causes a drop', () => {
+  const peakAt = (block) => (Math.floor(block / BLOCKS_PER_S) % 25 === 24 ? 0.001 : 0.5);
+  assert.deepEqual(dropsOf(() => 0, peakAt).slice(0, 3), [74, 149, 224]);
 });
 
 /** A feed whose frames show the time at which they were taken. `ageShown` lets 20 ms pass. */

@@ -1,4 +1,5 @@
 // The people of a stage in the studio's picture and audio.
+import { BacklogWatch } from './backlog_watch';
 import { Feed } from './feed';
 import { boxesFor, type Box } from './layout';
 import type { Playout } from './lip_sync';
@@ -29,7 +30,7 @@ export class Ensemble implements Director {
     private readonly mixer: Mixer,
   ) {
     scene.director = this;
-    mixer.dropsBacklog = true;
+    mixer.backlogWatch = new BacklogWatch();
   }
 
   /** `featuredId` names the large picture. If that person is not a member, all are equal. */
@@ -55,7 +56,7 @@ export class Ensemble implements Director {
     this.set([], undefined);
     if (this.scene.director !== this) return;
     this.scene.director = undefined;
-    this.mixer.dropsBacklog = false;
+    this.mixer.backlogWatch = undefined;
   }
 
   nowMs(): number {

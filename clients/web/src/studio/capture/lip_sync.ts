@@ -23,35 +23,3 @@ export function shiftFor({ bufferLagMs, clockLagMs }: Playout, outputLatencyMs: 
   if (Math.abs(agreedMs) < SHIFT_MIN_MS) return 0;
   return Math.max(-SHIFT_MAX_MS, Math.min(SHIFT_MAX_MS, agreedMs));
 }
-
-const LOST_MAX_MS = 20;
-/** A context works in bursts, and catches up after some stalls. Both take fewer blocks. */
-const WINDOW_BLOCKS = 25;
-/** A smaller step from one window to the next is a sound card's drift, which queues nothing. */
-const STEP_MIN_MS = 2;
-/** Each report costs new source nodes, which Chromium keeps for as long as the context runs. */
-const REPORT_PAUSE_WINDOWS = 8;
-
-/** Adds up the time that an AudioContext has lost for good, also in many short stalls. */
-export class StallWatch {
-  private window: number[] = [];
-  private lastOffsetMs = Infinity;
-  private lostMs = 0;
-  private pauseWindows = 0;
-
-  /** Takes each block's arrival time less its context time. After true, a new sum begins. */
-  see(offsetMs: number): boolean {
-    this.window.push(offsetMs);
-    if (this.window.length < WINDOW_BLOCKS) return false;
-    const leastMs = Math.min(...this.window);
-    const stepMs = leastMs - this.lastOffsetMs;
-    this.window = [];
-    this.lastOffsetMs = leastMs;
-    if (Math.abs(stepMs) >= STEP_MIN_MS) this.lostMs = Math.max(0, this.lostMs + stepMs);
-    this.pauseWindows--;
-    if (this.lostMs <= LOST_MAX_MS || this.pauseWindows > 0) return false;
-    this.lostMs = 0;
-    this.pauseWindows = REPORT_PAUSE_WINDOWS;
-    return true;
-  }
-}

@@ -1,8 +1,9 @@
 // Mixes the microphone, a screen's sound and speakers into one track, which outlasts their changes.
 import { signal } from '@preact/signals';
+import type { BacklogWatch } from './backlog_watch';
 import { DeviceClock, timeBeside } from './device_clock';
 import { levelOf } from './level';
-import { SHIFT_MAX_MS, StallWatch } from './lip_sync';
+import { SHIFT_MAX_MS } from './lip_sync';
 import { BLOCK_MS, CHANNELS, SAMPLE_RATE, type SoundBlock } from './sound_block';
 import tapUrl from './tap?worker&url';
 
@@ -33,11 +34,8 @@ export class Mixer {
   /** From 0 to 100. */
   readonly level = signal(0);
   onSound?: (samples: SoundBlock['samples'], atMs: number) => void;
-  /**
-   * While the context stalls, Chromium queues the inputs' audio, which then stays late. With this,
-   * the queues are dropped.
-   */
-  dropsBacklog = false;
+  /** With one, the inputs' queued audio is dropped when it says so. */
+  backlogWatch?: BacklogWatch;
   private readonly context = openContext();
   private readonly bus = new GainNode(this.context, {
     channelCount: CHANNELS,
@@ -45,7 +43,6 @@ export class Mixer {
   });
   private readonly clock = new DeviceClock();
   private readonly inputs = new Map<string, Input>();
-  private readonly stalls = new StallWatch();
   private blocks = 0;
   private peak = 0;
   /** From the context's time to the time that its blocks get. */
@@ -126,9 +123,10 @@ export class Mixer {
     const startedMs = performance.now() - Math.max(0, Date.now() - dateMs) - BLOCK_MS;
     const atMs = this.clock.map(this.blocks++ * BLOCK_MS, startedMs);
     this.contextOffsetMs = atMs + BLOCK_MS - contextMs;
-    if (this.stalls.see(startedMs - contextMs) && this.dropsBacklog) this.dropBacklog();
+    const peak = samples.reduce((most, sample) => Math.max(most, Math.abs(sample)), 0);
+    if (this.backlogWatch?.see(startedMs - contextMs, peak)) this.dropBacklog();
     this.onSound?.(samples, atMs);
-    for (const sample of samples) this.peak = Math.max(this.peak, Math.abs(sample));
+    this.peak = Math.max(this.peak, peak);
     if (this.blocks % METER_BLOCKS !== 0) return;
     this.level.value = levelOf(this.peak);
     this.peak = 0;
