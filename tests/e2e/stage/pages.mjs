@@ -61,7 +61,8 @@ export async function sourceUrls(host) {
 export async function joinByLink(page, url, name, devices = 'Camera and microphone') {
   await page.goto(url);
   await button(page, devices).click();
-  await page.getByRole('meter').waitFor();
+  // The camera opens first. A trial click waits until the microphone has enabled its button.
+  await button(page, 'Mute').click({ trial: true });
   await page.getByLabel('Your name').fill(name);
   await button(page, 'Ask to join').click();
   await says(page, 'You are waiting');
