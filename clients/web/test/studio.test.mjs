@@ -1,4 +1,4 @@
-// The studio's clocks, bit rate and backlog.
+// The studio's clocks, bit rate, encoder and backlog.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
@@ -7,6 +7,7 @@ import { load } from './load.mjs';
 const { DeviceClock } = await load('studio/capture/device_clock');
 const { Resampler } = await load('studio/capture/resampler');
 const { Backlog } = await load('studio/send/backlog');
+const { Encoder } = await load('studio/send/encoder');
 const { messagesOf } = await load('studio/send/messages');
 const { Rate, SOUND_BPS } = await load('studio/send/rate');
 
@@ -61,6 +62,69 @@ test('the rate fills most of a slow line, and keeps its queue short', () => {
 test('a long round trip does not lower the rate, and it recovers after a pause', () => {
   assert.equal(simulate(() => 1e7, 800)[60].bps, 2_500_000);
   assert.equal(simulate((s) => (s > 20 && s < 24 ? 0 : 1e7), 50)[350].bps, 2_500_000);
+});
+
+/** A codec whose outputs wait until `deliver` is called. */
+class SlowCodec {
+  state = 'configured';
+  waiting = [];
+  constructor({ output }) {
+    this.deliver = () => this.waiting.splice(0).forEach((chunk) => output(chunk));
+  }
+  get encodeQueueSize() {
+    return this.waiting.length;
+  }
+  configure() {}
+  reset() {}
+  encode({ timestamp }) {
+    this.waiting.push({ type: 'delta', timestamp, byteLength: 0, copyTo() {} });
+  }
+}
+
+globalThis.VideoEncoder = globalThis.AudioEncoder = SlowCodec;
+globalThis.VideoFrame = globalThis.AudioData = class {
+  constructor(...parts) {
+    this.timestamp = parts.at(-1).timestamp;
+  }
+  close() {}
+};
+
+/** An encoder that has sent its first picture. `leads` has each sound's lead over the pictures. */
+function encoding() {
+  const capture = { scene: { canvas: {} }, mixer: {}, isMusic: { peek: () => false } };
+  const leads = [];
+  let pictureMs;
+  const take = ({ kind, timeMs }) => {
+    if (kind === 'sound') leads.push(timeMs - pictureMs);
+    else pictureMs = timeMs;
+  };
+  const { video, audio, originMs } = new Encoder(capture, new Rate(800_000), take, assert.fail);
+  const draw = (timeMs) => capture.scene.onPicture(originMs + timeMs);
+  const play = (untilMs) => {
+    for (let timeMs = 0; timeMs < untilMs; timeMs += 20)
+      capture.mixer.onSound([], originMs + timeMs);
+    audio.deliver();
+  };
+  draw(0);
+  video.deliver();
+  return { video, draw, play, leads };
+}
+
+test('after a stall, sound waits for the next picture, so that the node repeats none', () => {
+  for (const stallMs of [500, 3100, 3990]) {
+    const { video, draw, play, leads } = encoding();
+    draw(stallMs);
+    play(stallMs + 400);
+    video.deliver();
+    assert.ok(leads.length > stallMs / 20, `the sound of ${stallMs} ms is sent`);
+    assert.ok(Math.max(...leads) <= 60, `a lead of ${Math.max(...leads)} ms after ${stallMs} ms`);
+  }
+});
+
+test('without pictures, sound is held back for less than 5 s', () => {
+  const { play, leads } = encoding();
+  play(20_000);
+  assert.ok(leads.at(-1) > 15_000);
 });
 
 /** A minute with ten pictures a second. Its session 7 began at 1,000 ms of the broadcast. */

@@ -25,7 +25,7 @@ async function newPage(t, browser, scripts) {
 
 /** Old pairs can work for a few more seconds, so only new ones show that the talk has resumed. */
 async function killAndResume(cluster, victim, pages) {
-  const [{ id: before }] = await pairsOf(pages[0]);
+  const { id: before } = await until('a pair', async () => (await pairsOf(pages[0]))[0]);
   await victim.kill();
   await until('a new pair', async () => (await pairsOf(pages[0])).some(({ id }) => id !== before));
   await allTalk(pages);

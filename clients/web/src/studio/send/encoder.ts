@@ -11,7 +11,8 @@ const QUEUE_MAX = 3;
 const PAUSE_MAX_MS = 4000;
 /** The node repeats a picture when the sound is much further ahead. So sound waits for pictures. */
 const SOUND_LEAD_MS = 60;
-const HELD_MAX = 3000 / BLOCK_MS;
+/** Longer than any pause that is kept, and shorter than the 5 s that the node takes for a step. */
+const HELD_MAX = (PAUSE_MAX_MS + 500) / BLOCK_MS;
 
 export class Encoder {
   private readonly video: VideoEncoder;
