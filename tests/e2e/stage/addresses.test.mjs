@@ -1,13 +1,14 @@
 // No participant learns another's IP address. Each has a machine, which could reach the others.
+// A port that a firewall closes to these machines is named.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { Network, ROUTER_ADDRESS } from '../lib/faults/network.mjs';
 import { FAKE_DEVICES, smallDevices } from '../studio/studio.mjs';
-import { addVisitor, blockUdp, launchOn, startOnRouter } from './machines.mjs';
+import { addVisitor, blockPort, blockUdp, launchOn, startOnRouter } from './machines.mjs';
 import { allTalk, observe, pairsOf } from './observer.mjs';
 import { capture, reveals } from './packets.mjs';
 import { CONFIG, streamer } from './people.mjs';
-import { beginHosting, joinOnAir } from './steps.mjs';
+import { beginHosting, joinOnAir, knock, newLink, setState } from './steps.mjs';
 
 let network, cluster;
 const people = {};
@@ -27,11 +28,15 @@ after(async () => {
   network?.remove();
 });
 
-async function arrive(t, person) {
-  const context = await person.browser.newContext({ permissions: ['camera', 'microphone'] });
+async function openPage(t, { browser }) {
+  const context = await browser.newContext({ permissions: ['camera', 'microphone'] });
   t.after(() => context.close());
   for (const script of [observe, smallDevices]) await context.addInitScript(script);
-  return { ...person, page: await context.newPage(), endCapture: await capture(person.machine) };
+  return context.newPage();
+}
+
+async function arrive(t, person) {
+  return { ...person, page: await openPage(t, person), endCapture: await capture(person.machine) };
 }
 
 /** Runs in the page. All that its connections tell a script about the other side. */
@@ -125,3 +130,47 @@ test('no browser contacts the candidate of a modified page', async (t) => {
     'office has curious in messages',
   ]);
 });
+
+/** Runs in the page. Playwright's own waits look too seldom for a measurement. */
+function noteWhenShown(text) {
+  const look = () => {
+    if (document.body.textContent.includes(text)) window.shownMs ??= Date.now();
+  };
+  new MutationObserver(look).observe(document.body, { subtree: true, childList: true });
+}
+
+/** Admits a speaker while the port is closed to some, and waits for each one's message. */
+async function namesClosedPort(t, channel, blocked, messages) {
+  const [node] = cluster.nodes;
+  const owner = await streamer(cluster, channel);
+  const machines = { host: people.host, speaker: people.curious };
+  for (const who of blocked) t.after(blockPort(machines[who].machine, node.ports.rtmps));
+  const pages = { host: await openPage(t, machines.host) };
+  pages.speaker = await openPage(t, machines.speaker);
+  await beginHosting(pages.host, node, owner);
+  const id = await knock(pages.speaker, await newLink(owner, node), 'Ana');
+  for (const [who, page] of Object.entries(pages))
+    await page.evaluate(noteWhenShown, messages[who]);
+  const admittedMs = Date.now();
+  await setState(owner, id, 'backstage');
+  for (const [who, page] of Object.entries(pages)) {
+    await page.getByRole('alert').getByText(messages[who]).waitFor();
+    const afterMs = (await page.evaluate('shownMs')) - admittedMs;
+    t.diagnostic(`the ${who} reads of the port ${afterMs} ms after the admission`);
+  }
+}
+
+const closedPortMessage = () =>
+  `Port ${cluster.nodes[0].ports.rtmps} of ${ROUTER_ADDRESS} does not answer`;
+
+test('a port that the firewall closes to all is named to the host and the speaker', (t) =>
+  namesClosedPort(t, 'omar', ['host', 'speaker'], {
+    host: closedPortMessage(),
+    speaker: closedPortMessage(),
+  }));
+
+test('a port that the firewall closes only to the speaker is named to both', (t) =>
+  namesClosedPort(t, 'ines', ['speaker'], {
+    host: `may block port ${cluster.nodes[0].ports.rtmps}.`,
+    speaker: closedPortMessage(),
+  }));

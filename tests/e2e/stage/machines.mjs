@@ -54,6 +54,18 @@ export function blockUdp(machine) {
   runOn(ROUTER, `iptables -t raw -A PREROUTING -i ${machine.device} -p udp -j DROP`);
 }
 
+/** Drops the machine's packets to one port, for UDP and TCP, until the result is called. */
+export function blockPort(machine, port) {
+  const change = (action) => {
+    for (const protocol of ['udp', 'tcp']) {
+      const packets = `-i ${machine.device} -p ${protocol} --dport ${port}`;
+      runOn(ROUTER, `iptables -t raw ${action} PREROUTING ${packets} -j DROP`);
+    }
+  };
+  change('-A');
+  return () => change('-D');
+}
+
 /** The path of a script that runs a browser on the machine. With `sound`, the variables of
  * PulseAudio, it removes the argument with which Playwright mutes the browser. */
 export function browserOn(machine, name, sound) {

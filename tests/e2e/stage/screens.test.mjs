@@ -5,9 +5,10 @@ import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 import { chatLoaded, inspect, openPage, playerState, pressControl } from '../lib/browser.mjs';
 import { Cluster, freePorts, top, until } from '../lib/cluster.mjs';
+import { recording } from '../lib/media.mjs';
 import { join } from '../lib/site.mjs';
 import { publish } from '../lib/stream.mjs';
-import { launchWithDevices } from '../studio/studio.mjs';
+import { launchWithDevices, shows, storesMore } from '../studio/studio.mjs';
 import * as stage from './pages.mjs';
 import { CONFIG, hostOf, pageOf, streamer } from './people.mjs';
 
@@ -17,6 +18,7 @@ const SIZES = [
 ];
 const TAB_STOPS_MAX = 80;
 const LONG_NAME = 'W'.repeat(32);
+const PARTS = '.host-box, .desk-speakers, .appearances';
 
 const site = {};
 before(async () => {
@@ -41,8 +43,9 @@ const devicesAreOff = () => window.tracks.every((track) => track.readyState === 
 async function looksRight(page, name) {
   for (const size of SIZES) {
     await page.setViewportSize(size);
-    await page.evaluate(() =>
-      document.querySelector('.host-box, .desk-speakers')?.scrollIntoView({ block: 'center' }),
+    await page.evaluate(
+      (parts) => document.querySelector(parts)?.scrollIntoView({ block: 'center' }),
+      PARTS,
     );
     await inspect(page, `${name}-${size.width}`);
     assert.deepEqual(await page.evaluate(tooWide), [], `${name} at ${size.width} px`);
@@ -82,6 +85,18 @@ async function stageOf(name) {
     return answer.json();
   };
   return { owner, must, knock, id, url };
+}
+
+async function putOnAir(must, { id }) {
+  for (const state of ['backstage', 'on_air']) await must('PATCH', `/speakers/${id}`, { state });
+}
+
+async function startEncoder(t, owner) {
+  const { stream_key: key } = await owner.must('POST', `/api/channels/${owner.name}/key`);
+  const url = `${site.cluster.nodes[0].rtmp}/${key}`;
+  const encoder = publish(url, undefined, 'testsrc2=size=192x108:rate=15');
+  t.after(() => encoder.stop());
+  return encoder;
 }
 
 test('a host and a speaker need only the keyboard, and keep the focus', async (t) => {
@@ -191,6 +206,62 @@ test('a link says why it can not be used', async (t) => {
   await must('DELETE', `/links/${id}`);
   await page.getByText('has expired or was revoked').waitFor();
   assert.ok(await page.evaluate(devicesAreOff));
+});
+
+test('a person who waits learns whether they were removed, or their link revoked', async (t) => {
+  const { must, id, url } = await stageOf('sven');
+  const page = await pageOf(t, site, 'Ana');
+  await stage.joinByLink(page, url, 'Ana', 'Microphone only');
+  const [speaker] = (await must('GET', '')).speakers;
+  await must('DELETE', `/speakers/${speaker.id}`);
+  await stage.says(page, 'You were removed from the stage.');
+  await stage.button(page, 'Back to the invitation').click();
+  await stage.joinByLink(page, url, 'Ana', 'Microphone only');
+  await must('DELETE', `/links/${id}`);
+  await stage.says(page, 'Your link was revoked or has expired.');
+  assert.ok(await page.evaluate(devicesAreOff));
+  await looksRight(page, 'revoked');
+});
+
+test('a link works with %23 in place of its #', async (t) => {
+  const { url } = await stageOf('pia');
+  const ana = await pageOf(t, site, 'Ana');
+  await stage.joinByLink(ana, `${url.replace('#', '%23')}?from=messenger`, 'Ana');
+  assert.equal(ana.url(), url);
+  await ana.reload();
+  await stage.says(ana, 'You are waiting');
+});
+
+test('a seat’s source is accessible while empty, on air and ended', async (t) => {
+  const { must, url } = await stageOf('vera');
+  const source = await pageOf(t, site, 'host');
+  await source.goto((await must('GET', '/sources')).sources[0].url);
+  await stage.says(source, 'Seat 1');
+  await looksRight(source, 'source-empty');
+  await stage.joinByLink(await pageOf(t, site, 'Ana'), url, 'Ana');
+  await putOnAir(must, (await must('GET', '')).speakers[0]);
+  await source.locator('video').waitFor();
+  await looksRight(source, 'source-on-air');
+  await must('POST', '/sources/reset');
+  await stage.says(source, 'This key is wrong or has ended.');
+  await looksRight(source, 'source-ended');
+});
+
+test('a recording’s list of appearances is accessible, also with a long name', async (t) => {
+  const [node] = site.cluster.nodes;
+  const { owner, must, knock } = await stageOf('yuki');
+  const encoder = await startEncoder(t, owner);
+  await storesMore(node, 'yuki', 0);
+  for (const name of [LONG_NAME, 'ليلى الصغيرة']) await putOnAir(must, await knock(name));
+  await storesMore(node, 'yuki', 1);
+  await must('PATCH', '', { open: false });
+  await encoder.stop();
+  const { broadcast } = await recording(node, 'yuki');
+  const page = await pageOf(t, site, 'host', { account: owner });
+  await page.goto(`${node.http}/yuki/vod/${broadcast}`);
+  const list = page.getByRole('region', { name: 'Speakers in this video' });
+  await list.getByRole('listitem').nth(1).waitFor();
+  await looksRight(page, 'appearances');
 });
 
 /** Runs in the page. */
@@ -321,13 +392,31 @@ test('a port that a speaker can not reach is named to the speaker and the host',
   await stage.rowOf(host, 'Ana').getByText(`port ${site.cluster.nodes[0].ports.rtmps}`).waitFor();
 });
 
-test('the player of a host with OBS stays silent during the talk', async (t) => {
+/** During a show, a closed stage has only its button for opening it. */
+async function invitesDuringShow(host) {
+  await host.locator('.show').waitFor();
+  for (const size of SIZES) {
+    await host.setViewportSize(size);
+    await stage.openStage(host);
+    assert.match(await stage.createLink(host), /\/-\/stage\/\w+#./);
+    assert.equal((await stage.sourceUrls(host)).length, 3);
+    await stage.closeStage(host);
+  }
+}
+
+test('a host who is live from the studio opens a stage, and gets its links', async (t) => {
+  const { host } = await hostOf(t, site, 'tara');
+  await stage.goLive(host);
+  await invitesDuringShow(host);
+  await storesMore(site.cluster.nodes[0], 'tara', 1);
+  await shows(host, 'On air');
+});
+
+test('a host who is live from OBS opens a stage, and has a silent player', async (t) => {
   const { host, owner } = await hostOf(t, site, 'lena');
-  const { stream_key: key } = await owner.must('POST', '/api/channels/lena/key');
-  const url = `${site.cluster.nodes[0].rtmp}/${key}`;
-  const encoder = publish(url, undefined, 'testsrc2=size=192x108:rate=15');
-  t.after(() => encoder.stop());
+  await startEncoder(t, owner);
   await until('a picture', async () => (await playerState(host)).frames > 0);
+  await invitesDuringShow(host);
   await stage.openStage(host);
   await pressControl(host, 'Unmute (m)');
   await host.getByText('The player stays silent').waitFor();

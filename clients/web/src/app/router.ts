@@ -35,7 +35,7 @@ const PAGES: [RegExp, string][] = [
   [/^\/$/, 'home'],
   [/^\/category\/(.+)$/, 'category'],
   [new RegExp(`^/embed/${CHANNEL}(?:/(${FRAME}))?$`), 'embed'],
-  [new RegExp(`^/-/stage/${CHANNEL}$`), 'speaker'],
+  [new RegExp(`^/-/stage/${CHANNEL}(?:%23.*)?$`), 'speaker'],
   [new RegExp(`^/-/stage/${CHANNEL}/source/([1-3])$`), 'seat'],
   [new RegExp(`^/dock/${CHANNEL}$`), 'dock'],
   [new RegExp(`^/${CHANNEL}/vod/([0-9a-f]{16})$`), 'broadcast'],

@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks';
 import { useTitle } from '../app/hooks';
 import { address, type Place } from '../app/router';
 import { SpeakerPage } from '../stage/speaker/speaker_page';
+import { useUrlKey } from '../stage/speaker/url_key';
 import { phase, talkChannel } from '../studio/state';
 import { t } from '../text';
 
@@ -11,7 +12,7 @@ export default function Speaker({ name }: Place) {
   // A page has one set of devices, which its own broadcast or stage may be using.
   const [isBusy] = useState(phase.peek() !== 'off' || talkChannel.peek() !== undefined);
   // Without the end of the sentence that the link stood in.
-  const link = new URL(address.value).hash.slice(1).replace(/[.,:;!?)\]'*]+$/, '');
+  const link = useUrlKey().replace(/[.,:;!?)\]'*]+$/, '');
   if (!isBusy) return <SpeakerPage channel={name.toLowerCase()} link={link} />;
   return (
     <main class="page mid" id="main" tabIndex={-1}>

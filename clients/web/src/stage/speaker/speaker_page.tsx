@@ -144,6 +144,15 @@ function meaningOf({ state, muted }: Person, mixes: boolean): string {
   return [meaning, mixes && t.stageOwnViewers].filter(Boolean).join(' ');
 }
 
+/** The node reports a revoked link as a removal, so the page asks whether the link still works. */
+function viewOfTurnedAway(visit: Visit, answer: Result<StageInvitation> | undefined): View {
+  if (!answer) return { title: t.loading };
+  if (!answer.ok && answer.code === 'invalid_link') {
+    return { title: t.stageLinkEnded, text: t.stageAskForLink };
+  }
+  return { title: t.stageEnds.removed!, actions: <Ended visit={visit} ending="turned_away" /> };
+}
+
 function viewOf({ visit, link }: Props, answer: Result<StageInvitation> | undefined): View {
   const ending = visit.ending.value;
   const talk = visit.talk.value;
@@ -180,17 +189,27 @@ function viewOf({ visit, link }: Props, answer: Result<StageInvitation> | undefi
   };
 }
 
+const askInvitation = ({ visit, link }: Props) =>
+  ask('POST', `${stagePath(visit.channel)}/invitation`, { link });
+
 /** It is requested again until the speaker joins, because the stage may open or begin to record. */
 function useInvitation({ visit, link }: Props): Result<StageInvitation> | undefined {
   const isOutside = !visit.talk.value && !visit.ending.value;
   const load = async (isRefresh: boolean) => {
     if (!isOutside) return undefined;
-    const answer = await ask('POST', `${stagePath(visit.channel)}/invitation`, { link });
+    const answer = await askInvitation({ visit, link });
     const mayPass = !answer.ok && (answer.status === 0 || answer.status >= 429);
     return isRefresh && mayPass ? undefined : answer;
   };
   const key = `${link} ${isOutside} ${me.value?.user}`;
   return useLoaded(load, key, INVITATION_MS, undefined, true).value;
+}
+
+/** The invitation as it is after the speaker was turned away. An earlier response is forgotten. */
+function useInvitationAfterWait(props: Props): Result<StageInvitation> | undefined {
+  const isTurnedAway = props.visit.ending.value === 'turned_away';
+  const load = async () => (isTurnedAway ? askInvitation(props) : null);
+  return useLoaded(load, `${props.link} ${isTurnedAway}`).value ?? undefined;
 }
 
 export function SpeakerPage({ channel, link }: { channel: string; link: string }) {
@@ -199,10 +218,12 @@ export function SpeakerPage({ channel, link }: { channel: string; link: string }
     visit.start();
     return () => visit.stop();
   }, [visit]);
-  const { title, text, publicity, actions } = viewOf(
-    { visit, link },
-    useInvitation({ visit, link }),
-  );
+  const invitation = useInvitation({ visit, link });
+  const afterWait = useInvitationAfterWait({ visit, link });
+  const { title, text, publicity, actions } =
+    visit.ending.value === 'turned_away'
+      ? viewOfTurnedAway(visit, afterWait)
+      : viewOf({ visit, link }, invitation);
   const self = visit.talk.value?.self.value;
   const showsDevices = publicity !== undefined;
   useLayoutEffect(() => {

@@ -18,7 +18,8 @@ import { Talk } from '../talk/talk';
 import { devicesBeforeReload, keepDevices, keepKey, keptKey } from './place';
 import type { Devices, Source } from './place';
 
-export type Ending = FinalError['error'] | 'left';
+/** `turned_away`: the speaker was removed before an admission. */
+export type Ending = FinalError['error'] | 'left' | 'turned_away';
 
 export class Visit {
   readonly talk = signal<Talk | undefined>(undefined);
@@ -84,18 +85,19 @@ export class Visit {
   private connect(key: string, beforeReload?: Devices): void {
     const talk = new Talk(this.channel, { as: 'speaker', key });
     const over = new AbortController();
-    let hasEntered = false;
+    let lastState: Person['state'] | undefined;
     const onSelf = (self: Person | undefined) => {
-      if (!self || hasEntered) return;
-      hasEntered = true;
-      this.onEntered(self, beforeReload);
+      if (!self) return;
+      const isFirst = lastState === undefined;
+      lastState = self.state;
+      if (isFirst) this.onEntered(self, beforeReload);
     };
     const onError = ({ error }: FinalError) => {
       if (talk !== this.talk.peek()) return;
       if (error !== 'replaced') this.setKey(undefined);
       // That the key of an earlier show has ended is no news, and must not hide today's invitation.
-      if (hasEntered || beforeReload) this.end(error);
-      else this.disconnect();
+      if (!lastState && !beforeReload) return this.disconnect();
+      this.end(error === 'removed' && lastState === 'waiting' ? 'turned_away' : error);
     };
     keepOpen(over.signal);
     this.talk.value = talk;
