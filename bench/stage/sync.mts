@@ -1,4 +1,5 @@
 // Each person's audio against their video, in the recording of a full stage.
+import assert from 'node:assert/strict';
 import { print, range } from '../../bench/lib/run.mjs';
 import { sleep } from '../../tests/e2e/lib/cluster.mjs';
 import { median, printSpread, type Settings, watchLoad } from './figures.mjs';
@@ -31,21 +32,24 @@ function printOffsets(name: string, offsets: number[], lengthMs: number): void {
   print(`${name}_missing`, sent - offsets.length, 'flashes');
 }
 
-/** Runs in the page. It stops the media that is not for the mix, which has video at full size. */
-async function sendOnlyToMixer(): Promise<void> {
+/** Runs in the page. Only the mixer gets video at full size. Counts the other peers. */
+async function sendOnlyToMixer(): Promise<number> {
   const SMALL_BPS = 150_000;
   const isSmall = (one: RTCRtpSender) => one.getParameters().encodings[0]?.maxBitrate === SMALL_BPS;
   const { observed } = window as unknown as { observed: { connections: RTCPeerConnection[] } };
-  for (const senders of observed.connections.map((one) => one.getSenders())) {
-    if (senders.some(isSmall)) await Promise.all(senders.map((one) => one.replaceTrack(null)));
-  }
+  const others = observed.connections.filter((one) => one.getSenders().some(isSmall));
+  for (const sender of others.flatMap((one) => one.getSenders())) await sender.replaceTrack(null);
+  return others.length;
 }
 
 export function measureSync({ seconds = 1800 }: Settings): Promise<void> {
   return withRig({ people: 4 }, async (rig) => {
     const show = await Show.openFull(rig, { voice: 'flashes', hasNoise: false });
     // Four browsers with all twelve directions would saturate two cores.
-    for (const { page } of show.people) await page.evaluate(sendOnlyToMixer);
+    const stopped = await Promise.all(
+      show.people.map(({ page }) => page.evaluate(sendOnlyToMixer)),
+    );
+    assert.deepEqual(stopped, [3, 2, 2, 2]);
     rig.sound.prioritize();
     await show.startBroadcast();
     const printLoad = watchLoad('sync');

@@ -55,10 +55,10 @@ test('the lag comes from the newest interval, and is unknown while no video flow
 
 const BLOCKS_PER_S = 50;
 
-/** The seconds, of 1000, in which the queues are dropped. By default, the mix is never quiet. */
-function dropsOf(offsetAt, peakAt = () => 0.5) {
+/** The seconds in which the queues are dropped. By default, the mix is never quiet. */
+function dropsOf(offsetAt, peakAt = () => 0.5, seconds = 280) {
   const watch = new BacklogWatch();
-  const blocks = Array.from({ length: 1000 * BLOCKS_PER_S }, (_, block) => block);
+  const blocks = Array.from({ length: seconds * BLOCKS_PER_S }, (_, block) => block);
   const drops = blocks.filter((block) => watch.see(offsetAt(block), peakAt(block)));
   return drops.map((block) => Math.floor(block / BLOCKS_PER_S));
 }
@@ -71,18 +71,25 @@ test('lost time causes one drop, but bursts and a stall that is caught up cause 
 });
 
 test('rare short stalls add up, and so does a slow sound card', () => {
-  const stalls = dropsOf((block) => 11 * Math.floor(block / (100 * BLOCKS_PER_S)));
-  assert.deepEqual(stalls, [200, 400, 600, 800]);
-  assert.equal(dropsOf((block) => block * 0.0021).length, 5);
+  const stalls = dropsOf((block) => 11 * Math.floor(block / (30 * BLOCKS_PER_S)));
+  assert.deepEqual(stalls, [60, 120, 180, 240]);
+  assert.equal(dropsOf((block) => block * 0.0021).length, 1);
 });
 
 test('a context that stalls all the time causes a drop only every 4 s', () => {
-  assert.equal(dropsOf((block) => 5 * block).length, 1000 / 4);
+  assert.equal(dropsOf((block) => 5 * block).length, 280 / 4);
 });
 
-test('without lost time, the first pause after each minute causes a drop', () => {
+test('without lost time, a drop comes in a pause after a minute, or after five', () => {
   const peakAt = (block) => (Math.floor(block / BLOCKS_PER_S) % 25 === 24 ? 0.001 : 0.5);
-  assert.deepEqual(dropsOf(() => 0, peakAt).slice(0, 3), [74, 149, 224]);
+  assert.deepEqual(
+    dropsOf(() => 0, peakAt),
+    [74, 149, 224],
+  );
+  assert.deepEqual(
+    dropsOf(() => 0, undefined, 700),
+    [295, 595],
+  );
 });
 
 /** A feed whose frames show the time at which they were taken. `ageShown` lets 20 ms pass. */

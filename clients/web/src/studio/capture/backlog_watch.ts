@@ -11,6 +11,8 @@ const WINDOW_MS = 500;
 /** Each drop costs new source nodes, which Chromium keeps for as long as the context runs. */
 const INTERVAL_MIN_MS = 4000;
 const INTERVAL_USUAL_MS = 60_000;
+/** Music has no pauses. */
+const INTERVAL_MAX_MS = 300_000;
 /** Of full scale. */
 const QUIET_PEAK = 0.02;
 
@@ -38,6 +40,6 @@ export class BacklogWatch {
 
   private isDue(lostMs: number, peak: number): boolean {
     if (lostMs > LOST_MAX_MS) return this.sinceDropMs >= INTERVAL_MIN_MS;
-    return peak < QUIET_PEAK && this.sinceDropMs >= INTERVAL_USUAL_MS;
+    return this.sinceDropMs >= (peak < QUIET_PEAK ? INTERVAL_USUAL_MS : INTERVAL_MAX_MS);
   }
 }
