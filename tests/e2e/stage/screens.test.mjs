@@ -223,6 +223,20 @@ test('a person who waits learns whether they were removed, or their link revoked
   await looksRight(page, 'revoked');
 });
 
+test('a speaker who was removed while away learns that, and can ask again', async (t) => {
+  const { must, url } = await stageOf('hugo');
+  const first = await pageOf(t, site, 'Ana');
+  await stage.joinByLink(first, url, 'Ana', 'Microphone only');
+  const page = await first.context().newPage();
+  await first.close();
+  const [speaker] = (await must('GET', '')).speakers;
+  await must('DELETE', `/speakers/${speaker.id}`);
+  await page.goto(url);
+  await stage.button(page, 'Continue here').click();
+  await page.getByText('You no longer have a place on this stage.').waitFor();
+  await stage.says(page, 'hugo invites you to the stage');
+});
+
 test('a link works with %23 in place of its #', async (t) => {
   const { url } = await stageOf('pia');
   const ana = await pageOf(t, site, 'Ana');
@@ -333,7 +347,7 @@ test('the host’s talk and mute outlast the studio and the screen', async (t) =
   assert.ok(await host.evaluate(devicesAreOff));
 });
 
-test('the desk mutes and removes speakers, and a chatter’s card invites', async (t) => {
+test('the desk mutes, reports and removes speakers, and a chatter’s card invites', async (t) => {
   const { owner, must, knock } = await stageOf('noor');
   const { id } = await knock('Ana');
   await must('PATCH', `/speakers/${id}`, { state: 'backstage' });
@@ -348,8 +362,16 @@ test('the desk mutes and removes speakers, and a chatter’s card invites', asyn
   const desk = await deskOf(moderator);
   await stage.mute(desk, 'Ana');
   await looksRight(desk, 'desk');
+  await stage.button(desk, 'Report: Ana').click();
+  await desk.getByLabel('What is wrong here?').fill('Insults');
+  await stage.button(desk.getByRole('dialog'), 'Send').click();
+  await desk.getByText('Reported to the staff').waitFor();
+  const [report] = (await site.cluster.admin('GET', '/api/admin/reports')).reports;
+  assert.deepEqual([report.speaker, report.text], [id, 'Ana']);
   await stage.remove(desk, 'Ana');
   await getsFocus(stage.boxOf(desk).getByRole('heading'));
+  await desk.reload();
+  await desk.getByText(`Removed from the stage (speaker ID ${id})`).waitFor();
 
   const ownDesk = await deskOf(owner);
   await ownDesk.locator('input[name=user]').first().fill('kofi');

@@ -1,4 +1,4 @@
-// Tells the staff that something is wrong with a channel, a broadcast or a clip.
+// Tells the staff that something is wrong with a channel, a broadcast, a clip or a speaker.
 import { useState } from 'preact/hooks';
 import { toast } from '../app/toast';
 import { t, withTexts } from '../text';
@@ -12,7 +12,7 @@ const ReportForm = later(
   () => <p class="muted">{t.loading}</p>,
 );
 
-export function ReportButton(about: Subject) {
+export function ReportButton({ label = t.report, ...about }: Subject & { label?: string }) {
   const [isOpen, open] = useState(false);
   const done = () => {
     toast(t.reported);
@@ -20,17 +20,11 @@ export function ReportButton(about: Subject) {
   };
   return (
     <>
-      <button
-        type="button"
-        class="ib"
-        aria-label={t.report}
-        title={t.report}
-        onClick={() => open(true)}
-      >
+      <button type="button" class="ib" aria-label={label} title={label} onClick={() => open(true)}>
         <Icon name="flag" />
       </button>
       {isOpen && (
-        <Dialog title={t.report} close={() => open(false)}>
+        <Dialog title={label} close={() => open(false)}>
           <ReportForm about={about} done={done} />
         </Dialog>
       )}

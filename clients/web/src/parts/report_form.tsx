@@ -11,6 +11,8 @@ export interface Subject {
   channel: string;
   broadcast?: string;
   clip?: string;
+  /** Without a broadcast, only moderators can name one. */
+  speaker?: number;
 }
 
 function SpeakerField({ channel, broadcast }: Subject) {

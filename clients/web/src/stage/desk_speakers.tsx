@@ -1,5 +1,6 @@
 // The speakers of an open stage, on the moderation desk.
 import type { Speaker } from '../net/api';
+import { ReportButton } from '../parts/report';
 import { t } from '../text';
 import { useFocusKept } from './focus';
 import { useStage } from './requests';
@@ -11,6 +12,13 @@ interface Props {
   changed: () => void;
 }
 
+function DeskRow(props: Omit<Props, 'speakers'> & { speaker: Speaker }) {
+  const { id, name } = props.speaker;
+  const label = `${t.report}: ${name}`;
+  const report = <ReportButton channel={props.channel} speaker={id} label={label} />;
+  return <SpeakerRow {...props} buttons={report} />;
+}
+
 function Speakers({ channel, speakers, changed }: Props) {
   return (
     <section ref={useFocusKept()} class="box stack desk-speakers" aria-label={t.stageTitle}>
@@ -20,7 +28,7 @@ function Speakers({ channel, speakers, changed }: Props) {
       {speakers.length === 0 && <p class="muted">{t.stageNobody}</p>}
       <ul class="list">
         {speakers.map((speaker) => (
-          <SpeakerRow key={speaker.id} channel={channel} speaker={speaker} changed={changed} />
+          <DeskRow key={speaker.id} channel={channel} speaker={speaker} changed={changed} />
         ))}
       </ul>
     </section>

@@ -6,10 +6,12 @@
 // and a second tab would replace the first.
 import { computed, effect, signal, untracked } from '@preact/signals';
 import { keepOpen } from '../../app/keep_open';
+import { toast } from '../../app/toast';
 import { ask } from '../../net/api';
 import { Capture } from '../../studio/capture/capture';
 import { capture, choose, closeDevices, enter } from '../../studio/studio';
 import { phase } from '../../studio/state';
+import { t } from '../../text';
 import { sendDevices } from '../devices';
 import { stagePath, succeeds } from '../requests';
 import type { FinalError, Person } from '../talk/messages';
@@ -95,9 +97,13 @@ export class Visit {
     const onError = ({ error }: FinalError) => {
       if (talk !== this.talk.peek()) return;
       if (error !== 'replaced') this.setKey(undefined);
-      // That the key of an earlier show has ended is no news, and must not hide today's invitation.
-      if (!lastState && !beforeReload) return this.disconnect();
-      this.end(error === 'removed' && lastState === 'waiting' ? 'turned_away' : error);
+      if (lastState || beforeReload) {
+        this.end(error === 'removed' && lastState === 'waiting' ? 'turned_away' : error);
+        return;
+      }
+      // The key may be from an earlier show, so its end must not hide today's invitation.
+      if (error !== 'replaced') toast(t.stagePlaceEnded);
+      this.disconnect();
     };
     keepOpen(over.signal);
     this.talk.value = talk;
