@@ -1,6 +1,11 @@
 #include "nodes/services/stage/admission.h"
 
+#include <string.h>
+
 #include "nodes/site/stage/right.h"
+
+/* With HTTP_BUDGET_BURST_S, an address has 11 such hellos at once, and then five a second. */
+#define DOUBTFUL_HELLO_NS UINT64_C(200000000)
 
 static const struct page_refusal closed = {"closed", "The stage is closed.", true};
 static const struct page_refusal removed = {"removed", "You are no longer on this stage.", true};
@@ -70,4 +75,37 @@ struct page_refusal stage_admission_check(const struct node *node, const struct 
         return check_speaker(node, stage, credential->key, ret_id);
     }
     return check_source(node, stage, credential);
+}
+
+/* --- The limit of hellos --- */
+
+void stage_hello_limit_init(struct stage_hello_limit *limit)
+{
+    memset(limit, 0, sizeof(*limit));
+    limit->by_address.ms_per_s = 1000;
+}
+
+static bool is_admitted_now(const struct node *node, const char *channel,
+                            const struct stage_credential *credential)
+{
+    struct stage stage;
+    uint32_t id = 0;
+    return stage_read(node->views, channel, env_wall_ms(node->env), &stage) == 0 &&
+           stage_admission_check(node, &stage, credential, &id).code == NULL;
+}
+
+bool stage_hello_limit_take(struct stage_hello_limit *limit, const struct node *node,
+                            const char *channel, const struct stage_credential *credential,
+                            const char *peer)
+{
+    if (is_admitted_now(node, channel, credential)) {
+        return true;
+    }
+    const uint64_t address = http_budget_address(peer);
+    const uint64_t now_ns = env_now_ns(node->env);
+    if (!http_budget_left(&limit->by_address, address, now_ns)) {
+        return false;
+    }
+    http_budget_charge(&limit->by_address, address, DOUBTFUL_HELLO_NS, now_ns);
+    return true;
 }

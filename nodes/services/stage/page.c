@@ -27,7 +27,8 @@
 #define BARRIERS_MAX 3
 
 METRIC_STATIC(counter, limited, "weir_stage_rate_limited_total",
-              "Pages of a stage that were disconnected because they sent too much.");
+              "Pages of a stage that were disconnected because they sent too much, or because "
+              "their address sent too many wrong keys.");
 
 enum state { GREETING, CHECKING, ENTERED };
 
@@ -145,6 +146,12 @@ static void on_hello(struct stage_page *page, const struct stage_message *hello)
     }
     if (!is_host && !str_copy(credential->key, sizeof(credential->key), hello->secret)) {
         refuse(page, "unauthorized", "This key is too long.");
+        return;
+    }
+    if (!stage_hello_limit_take(&page->rooms->hello_limit, page->rooms->node, page->channel,
+                                credential, page->base.member.origin.peer)) {
+        metric_add(limited, 1);
+        refuse(page, PAGE_UNAVAILABLE, "This address has sent too many wrong keys. Connect again.");
         return;
     }
     STATE_CHANGE(page_states, page->state, CHECKING);

@@ -14,6 +14,7 @@ struct stage_rooms {
     const struct node *node;
     struct map by_channel;
     bool is_closed;
+    struct stage_hello_limit hello_limit;
 };
 
 struct stage_room;

@@ -137,6 +137,7 @@ int stage_service_start(struct node *node, void **ret_state, struct error *err)
     }
     s->node = node;
     s->rooms.node = node;
+    stage_hello_limit_init(&s->rooms.hello_limit);
     s->sockets.rooms = &s->rooms;
     list_init(&s->arrivals);
     const struct http_route route = {.method = "GET",

@@ -15,6 +15,7 @@ import { IceAgent } from '../lib/whip/ice_agent.mjs';
 const HOST = 0;
 const SOURCE = -1;
 const PAIRS = 'weir_stage_forwarded_pairs';
+const LIMITED = 'weir_stage_rate_limited_total';
 const RESTARTS = 'weir_stage_pair_restarts_total';
 const SILENCE_MS = 2500; // after which a page gives up its node
 const TURN = 'turn:turn.weir.test:443?transport=tcp';
@@ -47,9 +48,11 @@ async function nodesWith(metric) {
   return nodes.map((node, i) => ({ node, value: values[i] })).filter(({ value }) => value > 0);
 }
 
+const sumOf = async (metric) =>
+  (await nodesWith(metric)).reduce((all, { value }) => all + value, 0);
+
 function reaches(metric, wanted) {
-  const sum = async () => (await nodesWith(metric)).reduce((all, { value }) => all + value, 0);
-  return until(`${metric} ${wanted}`, async () => (await sum()) === wanted, 30_000, 20);
+  return until(`${metric} ${wanted}`, async () => (await sumOf(metric)) === wanted, 30_000, 20);
 }
 
 async function nodeWith(metric) {
@@ -319,6 +322,28 @@ test('a key works only in its own role, seat and channel', async () => {
   await reaches('weir_stage_rooms', 0);
 });
 
+test('an address with many wrong keys must wait, but no valid key or other address', async () => {
+  const { name, api } = await show();
+  const ada = await api.admit('Ada');
+  const wrong = asSpeaker({ key: 'wrong' });
+  const connect = (localAddress) => StagePage.connect(front.inner, name, { localAddress });
+  const isLimited = (page) => /too many wrong keys/.test(page.received[0]?.message);
+  const flood = async () => {
+    const flooding = await Promise.all(Array.from({ length: 40 }, () => connect('127.0.0.66')));
+    const [valid, other] = [await connect('127.0.0.66'), await connect('127.0.0.67')];
+    pages.push(valid);
+    for (const page of [...flooding, other]) page.send({ type: 'hello', ...wrong });
+    valid.send({ type: 'hello', ...asSpeaker(ada) });
+    await Promise.all([...flooding, other].map((page) => page.ended()));
+    await valid.wait('a reply', () => valid.received[0]);
+    const limited = flooding.find(isLimited);
+    return limited && { limited, valid, other };
+  };
+  const { limited, valid, other } = await until('a refusal', flood);
+  assert.deepEqual([limited.error, other.error], ['unavailable', 'unauthorized']);
+  assert.equal(valid.state?.you, ada.id);
+});
+
 test('the cookie works through TLS, a proxy, a relay and a front node', async () => {
   const person = await signUp(cluster, 'mara');
   await person.must('POST', '/api/channels', {});
@@ -357,10 +382,11 @@ test('malformed, large and too many messages end a socket, as does no hello', as
   await large.ended();
   assert.equal(large.closeCode, 1009);
 
+  const limited = await sumOf(LIMITED);
   const flood = await connect();
   for (let i = 0; i < 1000; i++) flood.send({ type: 'ping' });
   await flood.ended();
-  await reaches('weir_stage_rate_limited_total', 1); // the reset may have discarded its error
+  await reaches(LIMITED, limited + 1); // the reset may have discarded its error
 
   const nameless = await connect();
   const timer = setInterval(() => nameless.send({ type: 'ping' }), 200);

@@ -1,5 +1,6 @@
 /* The keys of a stage, the right to take part, and the records that a room writes by itself. */
 #include "../../views/stage/records.h"
+#include "nodes/services/stage/admission.h"
 #include "nodes/site/alerts/keys.h"
 #include "nodes/site/stage/budget.h"
 #include "nodes/site/stage/keys.h"
@@ -146,6 +147,35 @@ static void keys__end_with_their_time_their_speaker_or_a_reset(void **state)
     assert_int_equal(check(AS_SOURCE, keys[AS_SOURCE]), WEIR_EAUTH);
 }
 
+static struct stage_hello_limit hello_limit;
+
+/* How many of 100 hellos get their read barriers. */
+static unsigned count_hellos(const struct stage_credential *credential, const char *peer)
+{
+    unsigned n = 0;
+    for (unsigned i = 0; i < 100; i++) {
+        n += stage_hello_limit_take(&hello_limit, &node, CHANNEL, credential, peer);
+    }
+    return n;
+}
+
+static void hellos__are_limited_by_address_unless_their_key_is_valid(void **state)
+{
+    const struct stage_credential wrong_key = {.role = STAGE_AS_SPEAKER, .key = "wrong"};
+    const struct stage_credential no_login = {.role = STAGE_AS_HOST};
+    struct stage_credential source = {.role = STAGE_AS_SOURCE, .seat = 1};
+    (void)state;
+    stage_hello_limit_init(&hello_limit);
+    assert_int_equal(stage_source_key_write(&node, stage_now(), 1, source.key), 0);
+    assert_int_equal(count_hellos(&source, "192.0.2.1:1"), 100);
+    assert_int_equal(count_hellos(&wrong_key, "192.0.2.1:2"), 11);
+    assert_int_equal(count_hellos(&no_login, "192.0.2.1:3"), 0);
+    assert_int_equal(count_hellos(&source, "192.0.2.1:4"), 100);
+    assert_int_equal(count_hellos(&no_login, "192.0.2.2:1"), 11);
+    feed.now_ms += 1000;
+    assert_int_equal(count_hellos(&wrong_key, "192.0.2.1:5"), 5);
+}
+
 /* --- Rights --- */
 
 static void right__ends_with_a_time_out_or_a_suspension(void **state)
@@ -273,6 +303,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         WITH_STAGE(keys__have_one_use_in_one_channel),
         WITH_STAGE(keys__end_with_their_time_their_speaker_or_a_reset),
+        WITH_STAGE(hellos__are_limited_by_address_unless_their_key_is_valid),
         WITH_STAGE(right__ends_with_a_time_out_or_a_suspension),
         WITH_STAGE(stage__is_recorded_if_any_of_its_channels_is),
         WITH_STAGE(upkeep__keeps_a_stage_and_its_place_only_for_its_host),
