@@ -7,6 +7,7 @@
 #include "nodes/api/ownership/owned.h"
 #include "nodes/api/payments/payments.h"
 #include "nodes/api/staff/staff.h"
+#include "nodes/api/stage/handover.h"
 #include "nodes/api/webhooks/webhooks.h"
 
 /* The new owner may have been banned in the room. */
@@ -27,7 +28,7 @@ static bool transfer(struct api_request *req)
     return api_submit(req, "channel", VIEW_ACCOUNTS, m.name, &m.base, 0);
 }
 
-/* To req->user. Restream targets, the source and webhooks are those of the previous owner. */
+/* To req->user. Restream targets, the source, webhooks and the stage are the previous owner's. */
 static bool give_away(struct api_request *req, const struct account_channel *ch)
 {
     /* With a reused name, the owner of a closed channel was somebody else. */
@@ -44,8 +45,14 @@ static bool give_away(struct api_request *req, const struct account_channel *ch)
     if (is_other_person && !payments_hand_over(req)) {
         return false;
     }
+    /* The stage ends first, because a request that is repeated after the transfer does not come
+     * here. The second call ends what the previous owner has begun meanwhile. */
+    if (!stage_hand_over(req)) {
+        return false;
+    }
     return transfer(req) && channel_end_first_addresses(req) && unban_owner(req) &&
-           channel_erase_targets(req) && channel_erase_source(req) && webhooks_erase(req);
+           channel_erase_targets(req) && channel_erase_source(req) && webhooks_erase(req) &&
+           stage_hand_over(req);
 }
 
 static bool change_owner(struct api_request *req, const struct account_channel *ch)

@@ -5,6 +5,7 @@
 #include "nodes/api/site.h"
 #include "nodes/runtime/json/build.h"
 #include "nodes/site/secrets/pass.h"
+#include "nodes/site/stage/budget.h"
 #include "nodes/site/stage/right.h"
 #include "proto/stage.pb-c.h"
 
@@ -65,6 +66,24 @@ bool stage_remove(struct api_request *req, const struct speaker *speaker)
     m.speaker = speaker->id;
     m.nonce = speaker->nonce;
     return stage_submit(req, "speaker", &m.base, ACCEPT(NOT_FOUND));
+}
+
+bool stage_give_place_back(struct api_request *req)
+{
+    struct stage_place place;
+    int rc = stage_place_record(req->node, req->name, false, &place);
+    if (rc == WEIR_ENOTFOUND) { /* a deleted owner has no budget */
+        return !req->answered;
+    }
+    return api_check(req, rc, "channel") &&
+           api_submit(req, "stage", VIEW_ACCOUNTS, place.record.subject, &place.record.base, 0);
+}
+
+bool stage_reset_sources(struct api_request *req)
+{
+    Weir__StageSourcesReset m = WEIR__STAGE_SOURCES_RESET__INIT;
+    m.nonce = stage_new_nonce(req);
+    return stage_submit(req, "stage", &m.base, 0);
 }
 
 void stage_refuse_closed(struct api_request *req)

@@ -25,6 +25,10 @@ bool stage_is_barred(const struct api_request *req, const struct speaker *speake
 bool stage_remove(struct api_request *req, const struct speaker *speaker);
 bool stage_submit(struct api_request *req, const char *what, const ProtobufCMessage *record,
                   uint64_t accepted);
+/* Frees the stage's place in the budget of the channel's owner. */
+bool stage_give_place_back(struct api_request *req);
+/* Ends the URLs of the seats. */
+bool stage_reset_sources(struct api_request *req);
 void stage_refuse_closed(struct api_request *req);
 /* Random, and not 0. */
 uint64_t stage_new_nonce(const struct api_request *req);

@@ -54,13 +54,6 @@ static bool take_place(struct api_request *req)
     return !req->answered;
 }
 
-static bool give_place_back(struct api_request *req)
-{
-    struct stage_place place;
-    return api_check(req, stage_place_record(req->node, req->name, false, &place), "channel") &&
-           api_submit(req, "stage", VIEW_ACCOUNTS, place.record.subject, &place.record.base, 0);
-}
-
 /* --- Changes --- */
 
 static bool close_stage(struct api_request *req)
@@ -70,7 +63,7 @@ static bool close_stage(struct api_request *req)
         return false;
     }
     req->tolerant = true; /* the place also ends by itself */
-    return give_place_back(req);
+    return stage_give_place_back(req);
 }
 
 static void refuse_featured(struct api_request *req)
@@ -92,7 +85,7 @@ static bool set_stage(struct api_request *req, const struct stage *stage, const 
     }
     if (req->verdict == VERDICT_NOT_FOUND) {
         refuse_featured(req);
-    } else if (req->verdict == VERDICT_CLOSED && give_place_back(req)) {
+    } else if (req->verdict == VERDICT_CLOSED && stage_give_place_back(req)) {
         stage_refuse_closed(req);
     }
     return !req->answered;
@@ -148,9 +141,7 @@ static void get_sources(struct api_request *req)
 
 static void post_sources_reset(struct api_request *req)
 {
-    Weir__StageSourcesReset m = WEIR__STAGE_SOURCES_RESET__INIT;
-    m.nonce = stage_new_nonce(req);
-    if (stage_require(req) && stage_submit(req, "stage", &m.base, 0)) {
+    if (stage_require(req) && stage_reset_sources(req)) {
         get_sources(req);
     }
 }
