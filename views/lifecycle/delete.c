@@ -12,6 +12,7 @@
 #include "views/recording/details.h"
 #include "views/recording/priv.h"
 #include "views/schedule/priv.h"
+#include "views/stage/recorded.h"
 #include "views/statistics/priv.h"
 #include "views/text.h"
 #include "views/upload/priv.h"
@@ -168,8 +169,12 @@ int lifecycle_fold_delete(struct lifecycle_fold *f, const Weir__BroadcastDelete 
         rc = may_delete(f, &r.broadcast, m);
         rc = rc == 0 ? statistics_on_delete(f, &r.broadcast) : rc;
         rc = rc == 0 ? unlist(f, &r) : rc;
-        if (rc == 0 && (!m->has_expired || r.broadcast.trash.offset != 0)) {
+        const bool is_deliberate = !m->has_expired || r.broadcast.trash.offset != 0;
+        if (rc == 0 && is_deliberate) {
             rc = copies_on_delete(f, r.id);
+        }
+        if (rc == 0 && is_deliberate) {
+            rc = appearances_on_delete(&r);
         }
     }
     return rc == 0 && r.n_clips == 0 ? lifecycle_drop_segments(f, r.id) : rc;

@@ -6,6 +6,7 @@
 #include "views/captions/priv.h"
 #include "views/origin/priv.h"
 #include "views/recording/priv.h"
+#include "views/stage/recorded.h"
 #include "views/upload/priv.h"
 
 #define IN_FLIGHT_US  1000000 /* from the encoder to the log */
@@ -222,6 +223,9 @@ static int cut_published(struct lifecycle_fold *f, struct recording *r, const We
             cut.to.us = MAX(cut.to.us, ahead.until_us);
         }
         rc = apply_cut(f, r, cut, ahead.to_now);
+        if (rc == 0 && !m->is_loss) {
+            rc = appearances_on_cut(r, &cut);
+        }
         if (rc != 0) {
             return rc;
         }
@@ -256,6 +260,10 @@ int recording_fold_cut(struct lifecycle_fold *f, const Weir__BroadcastCut *m)
     }
     rc = apply_cut(f, &r, cut, to_now);
     if (rc != 0 || m->is_loss) {
+        return rc;
+    }
+    rc = appearances_on_cut(&r, &cut);
+    if (rc != 0) {
         return rc;
     }
     rc = upload_on_cut(f, r.id);

@@ -9,12 +9,10 @@
 #include "nodes/api/list.h"
 #include "nodes/api/stage/shared.h"
 #include "nodes/runtime/json/build.h"
-#include "views/recording/recording.h"
+#include "views/stage/recorded.h"
 
 #define PAGE_DEFAULT 100
 #define PARTS_MAX    16
-/* The host's page, the encoder and a segment all lie between a record and its video. */
-#define MARGIN_MS 3000
 
 /* --- Positions --- */
 
@@ -43,7 +41,7 @@ static int note_overlap(void *data, const struct lifecycle_broadcast *b)
     return o->n == PARTS_MAX;
 }
 
-/* WEIR_ENOTFOUND: the broadcast has no video. */
+/* WEIR_ENOTFOUND: the broadcast has no video of that time. */
 static int add_part(struct api_list *list, uint64_t broadcast, const struct overlaps *o,
                     json_t *parts)
 {
@@ -52,13 +50,10 @@ static int add_part(struct api_list *list, uint64_t broadcast, const struct over
     int64_t to_ms = 0;
     int rc = recording_open(list->views, list->req->name, broadcast, &r);
     if (rc == 0) {
-        rc = recording_position_of(&r, o->from_ms, &from_ms);
-    }
-    if (rc == 0) {
-        rc = recording_position_of(&r, MIN(o->to_ms, INT64_MAX - MARGIN_MS) + MARGIN_MS, &to_ms);
+        rc = appearance_positions(&r, o->from_ms, o->to_ms, &from_ms, &to_ms);
     }
     recording_close(&r);
-    if (rc != 0 || to_ms <= from_ms) {
+    if (rc != 0) {
         return rc;
     }
     json_t *part = JSON_OBJECT(JSON_TAKE("broadcast", json_sprintf("%016" PRIx64, broadcast)),

@@ -5,6 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { request } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { json } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
 import { PushService } from '../accounts/push_service.mjs';
 import { Cluster, freePorts, until } from '../lib/cluster.mjs';
@@ -45,6 +46,12 @@ after(async () => {
 const keyOf = (url) => new URL(url).hash.slice(1);
 const outcome = ({ status, error }) => (error ? `${status} ${error}` : status);
 const user = (name, more) => Member.join(everywhere, name, more);
+
+/** The number of records in `lifecycle`. */
+async function logged() {
+  const replicas = JSON.parse(await cluster.cli('log', 'describe', 'lifecycle', '--json'));
+  return replicas.filter(({ leading }) => leading).reduce((sum, r) => sum + r.end_offset, 0);
+}
 
 /** A channel with an open stage and a link. */
 async function openStage(name) {
@@ -144,10 +151,6 @@ test('moderators only mute and remove, and both logs name them', async (t) => {
 
 test('a leaked link fills only its own places, and a flood leaves few records', async () => {
   const { host, path, link, newLink, ask, names } = await openStage('leak');
-  const logged = async () => {
-    const replicas = JSON.parse(await cluster.cli('log', 'describe', 'lifecycle', '--json'));
-    return replicas.filter(({ leading }) => leading).reduce((sum, r) => sum + r.end_offset, 0);
-  };
   const flood = async (length) => {
     const answers = await Promise.all(Array.from({ length }, () => ask(visitor, 'Troll')));
     return answers.filter(({ status }) => status === 201).length;
@@ -164,6 +167,29 @@ test('a leaked link fills only its own places, and a flood leaves few records', 
   assert.deepEqual(await names(), ['Friend']);
   assert.equal(outcome(await ask(visitor)), '403 invalid_link');
   assert.equal((await host.must('GET', `${path}/links`)).links.length, 1);
+});
+
+test('requests that join at once take turns, so that few of them reach the log', async () => {
+  const { path, link } = await openStage('rush');
+  const connect = async () => {
+    const options = { method: 'POST', agent: false };
+    const sent = request(`${cluster.nodes[1].inner}${path}/speakers`, options);
+    const [socket] = await once(sent, 'socket');
+    await once(socket, 'connect');
+    return sent;
+  };
+  const send = async (sent) => {
+    const body = JSON.stringify({ link: link.key, name: 'Fan' });
+    const [response] = await once(sent.end(body), 'response');
+    return { ...(await json(response)), status: response.statusCode };
+  };
+  const start = await logged();
+  const requests = await Promise.all(Array.from({ length: 150 }, connect));
+  const outcomes = (await Promise.all(requests.map(send))).map(outcome);
+  const grown = (await logged()) - start;
+  assert.equal(outcomes.filter((one) => one === 201).length, 8);
+  assert.deepEqual(new Set(outcomes), new Set([201, '409 waiting_max', '429 rate_limited']));
+  assert.ok(grown < 75, `${grown} records`); // a request waits for at most 40 turns
 });
 
 test('one network address can ask only so often, whatever its link or name', async (t) => {
@@ -255,6 +281,29 @@ test('the keys of a protected channel open only its stage, until it is transferr
   await user('heir');
   await cluster.admin('POST', '/api/admin/channels/club', { owner: 'heir' });
   await until('its end', async () => (await invitation('club', link.key)).error === 'invalid_link');
+});
+
+test('a transfer closes the stage, and its keys stay invalid if the channel returns', async () => {
+  const { host, path, link, newLink, admit, ask } = await openStage('sold');
+  const [buyer, friend] = [await user('buyer'), await user('friend')];
+  await cluster.create('/api/admin/channels', { name: 'unsold', owner: 'sold' });
+  await admit(friend, 'Friend');
+  await ask(visitor);
+  await newLink({ user: 'friend' });
+  const sources = await host.must('GET', `${path}/sources`);
+
+  await cluster.admin('POST', '/api/admin/channels/sold', { owner: 'buyer' });
+  const stage = await buyer.must('GET', path);
+  assert.deepEqual([stage.open, stage.speakers], [false, []]);
+  assert.deepEqual((await buyer.must('GET', `${path}/links`)).links, []);
+  assert.deepEqual((await friend.must('GET', `${path}/own-links`)).links, []);
+  assert.ok((await buyer.must('GET', `${path}/appearances`)).appearances[0].end_ms);
+  await host.must('PATCH', '/api/channels/unsold/stage', { open: true }); // its place is free
+
+  await cluster.admin('POST', '/api/admin/channels/sold', { owner: 'sold' });
+  const newSources = await host.must('GET', `${path}/sources`);
+  assert.notEqual(keyOf(newSources.sources[0].url), keyOf(sources.sources[0].url));
+  assert.equal(outcome(await ask(visitor, 'Guest', link)), '403 invalid_link');
 });
 
 test('open stages count in the budget of their account', async () => {
@@ -414,6 +463,15 @@ test('an appearance can be reported, exported and cut', async (t) => {
   await until('403', async () => (await viewer.ask('GET', `${video}/speakers`)).status === 403);
   const late = { speaker: page.appearances[0].speaker, broadcast };
   assert.equal(outcome(await report(viewer, late)), '403 forbidden');
+
+  await change(busy.id, { state: 'backstage' });
+  const listed = async () => (await host.must('GET', `${path}/appearances?limit=200`)).appearances;
+  const [oldest] = (await listed()).at(-2).parts;
+  await host.must('POST', `${api}/cut`, { ...oldest, to_ms: await length() });
+  assert.deepEqual(
+    (await listed()).map((one) => one.name),
+    ['Mystery'], // only the speaker without an account is erased
+  );
 });
 
 test('a restore brings back no removed speaker, revoked link or old source', async (t) => {

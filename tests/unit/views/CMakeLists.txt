@@ -20,7 +20,12 @@ weir_test(views_restored SOURCES accounts/test_restored.c feed.c DEPS ${views_de
 weir_test(views_groups SOURCES accounts/test_groups.c feed.c DEPS ${views_deps})
 weir_test(views_personal SOURCES accounts/test_personal.c feed.c DEPS ${views_deps})
 weir_test(views_attempts SOURCES idempotency/test_attempts.c feed.c DEPS ${views_deps})
-weir_test(views_stage SOURCES stage/test_stage.c stage/records.c feed.c DEPS ${views_deps})
+weir_test(views_stage SOURCES stage/test_stage.c stage/broadcasts.c stage/records.c feed.c
+  DEPS ${views_deps})
+weir_test(views_stage_nomem SOURCES stage/test_nomem.c stage/broadcasts.c stage/records.c feed.c
+  DEPS ${views_deps}
+  LIBS -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=arena_alloc
+    -Wl,--wrap=fold_put,--wrap=fold_delete,--wrap=views_feed)
 weir_test(views_people SOURCES accounts/test_people.c feed.c DEPS ${views_deps})
 weir_test(views_follows SOURCES follows/test_follows.c feed.c DEPS ${views_deps})
 weir_test(views_chat SOURCES chat/test_chat.c feed.c DEPS ${views_deps})

@@ -1,6 +1,8 @@
 /* The fold of a stage: its seats, its limits, its ages and its appearances. */
 #include <string.h>
 
+#include "broadcasts.h"
+#include "proto/lifecycle.pb-c.h"
 #include "records.h"
 #include "views/erasure/age.h"
 #include "views/erasure/erasure.h"
@@ -398,6 +400,99 @@ static void appearances__beyond_the_limit_replace_the_oldest_that_have_ended(voi
                      WEIR_ENOTFOUND);
 }
 
+/* --- Appearances without an account --- */
+
+static bool has_appearance(uint32_t id)
+{
+    struct appearance a;
+    return appearance_of_speaker(feed.views, CHANNEL, id, feed.now_ms, &a) == 0;
+}
+
+/* The speaker is on air for two seconds. Four seconds without a speaker follow. */
+static uint32_t appear(const char *user)
+{
+    const uint32_t id = join_on_air(user);
+    play_for(2000);
+    assert_int_equal(remove_speaker(id), VERDICT_OK);
+    play_for(4000);
+    return id;
+}
+
+static void cut__erases_a_name_with_the_last_of_its_video(void **state)
+{
+    (void)state;
+    go_live(1);
+    const uint32_t first = appear("");
+    const uint32_t second = appear("");
+    const uint32_t noor = appear("noor");
+    const uint32_t last = appear("");
+    cut_video(1, 6000, 8500); /* without the margin */
+    assert_true(has_appearance(second));
+    cut_video(1, 8500, 17000);
+    assert_false(has_appearance(second));
+    assert_true(has_appearance(first) && has_appearance(noor) && has_appearance(last));
+    end_broadcast();
+    cut_video(1, 0, 5000);
+    assert_false(has_appearance(first));
+    cut_video(1, 18000, 0);
+    assert_false(has_appearance(last));
+}
+
+static void cut__keeps_a_name_whose_video_may_be_on_its_way(void **state)
+{
+    (void)state;
+    go_live(1);
+    const uint32_t id = join_on_air("");
+    play_for(2000);
+    assert_int_equal(remove_speaker(id), VERDICT_OK);
+    cut_video(1, 0, 2000);
+    assert_true(has_appearance(id));
+    play_for(4000);
+    cut_video(1, 0, 5000);
+    assert_false(has_appearance(id));
+}
+
+static void deletion__erases_a_name_with_the_last_of_its_recordings(void **state)
+{
+    (void)state;
+    go_live(1);
+    const uint32_t in_first = appear("");
+    const uint32_t noor = appear("noor");
+    const uint32_t in_both = join_on_air("");
+    play_for(2000);
+    end_broadcast();
+    go_live(2);
+    play_for(2000);
+    assert_int_equal(remove_speaker(in_both), VERDICT_OK);
+    end_broadcast();
+    trash_video(1);
+    trash_video(2);
+    assert_true(has_appearance(in_first));
+    delete_video(1);
+    assert_false(has_appearance(in_first));
+    assert_true(has_appearance(in_both));
+    delete_video(2);
+    assert_false(has_appearance(in_both));
+    assert_true(has_appearance(noor));
+}
+
+static void name__outlasts_video_that_is_lost_or_expires(void **state)
+{
+    Weir__BroadcastCut loss = WEIR__BROADCAST_CUT__INIT;
+    Weir__BroadcastDelete expiry = WEIR__BROADCAST_DELETE__INIT;
+    (void)state;
+    loss.broadcast_id = expiry.broadcast_id = 1;
+    loss.is_loss = expiry.has_expired = true;
+    go_live(1);
+    const uint32_t id = appear("");
+    end_broadcast();
+    assert_int_equal(put(&loss.base), VERDICT_OK);
+    assert_int_equal(put(&expiry.base), VERDICT_OK);
+    assert_true(has_appearance(id));
+}
+
+/* --- Erasure --- */
+
 static int refuse_entry(void *data, const struct indexed_entry *entry)
 {
     (void)data;
@@ -453,6 +548,10 @@ int main(void)
         WITH_STAGE(appearances__are_the_times_on_air_newest_first),
         WITH_STAGE(appearances__end_sooner_without_an_account),
         WITH_STAGE(appearances__beyond_the_limit_replace_the_oldest_that_have_ended),
+        WITH_STAGE(cut__erases_a_name_with_the_last_of_its_video),
+        WITH_STAGE(cut__keeps_a_name_whose_video_may_be_on_its_way),
+        WITH_STAGE(deletion__erases_a_name_with_the_last_of_its_recordings),
+        WITH_STAGE(name__outlasts_video_that_is_lost_or_expires),
         WITH_STAGE(erasure__takes_a_user_off_the_stage_and_a_channels_stage_away),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
